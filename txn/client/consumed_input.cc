@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "oncelog/backend.h"
+#include "oncelog/consumer.h"
 
 #include "txn/client/assigned_partition.h"
-#include "txn/client/prompt_removal.h"
 #include "txn/offsets/client_commits.h"
 #include "txn/records/internal_records.h"
 #include "txn/shard/shard_calls.h"
@@ -32,13 +32,22 @@ bool is_worth_deleting(const LogCore& log, Offset start, Offset end, double byte
   return share * static_cast<double>(first.size()) >= bytes_min;
 }
 
+/// Where the groups are in one log.
+struct Consumption {
+  Offset end = 0;            ///< the lowest position of those that have one
+  Offset committed_end = 0;  ///< the same, but a stored start counts as the log start
+  bool is_complete = true;   ///< every group has a position
+  std::vector<std::string> without_offset = {};
+};
+
 class ConsumedInput {
  public:
-  explicit ConsumedInput(std::shared_ptr<StoreCore> store) : store_(std::move(store)) {}
+  explicit ConsumedInput(const Backend& backend)
+      : backend_(backend), store_(StoreCore::of(*backend.store)) {}
 
-  Status add_group(OffsetStore& offsets, const std::string& group) {
-    ONCELOG_TRY_ASSIGN(groups_.emplace_back(), stored_offsets(offsets, group));
-    ONCELOG_TRY_ASSIGN(const TopicPartition name, offsets.log_of(group));
+  Status add_group(const std::string& group) {
+    ONCELOG_TRY_ASSIGN(groups_[group], stored_offsets(*backend_.offsets, group));
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, backend_.offsets->log_of(group));
     ONCELOG_TRY_ASSIGN(offset_logs_.emplace_back(), store_->find_log(name));
     return {};
   }
@@ -46,13 +55,25 @@ class ConsumedInput {
   Status delete_from(const std::shared_ptr<LogCore>& core, double bytes_min) const {
     Log log(core, store_);
     const LogOffsets offsets = log.offsets();
-    const Offset end = consumed_end(log, offsets);
-    if (end <= 0) return {};
-    const auto is_due = [&] {
-      return core->is_closed() || is_worth_deleting(*core, offsets.log_start, end, bytes_min);
+    const Consumption consumed = find_consumption(log, offsets);
+    const auto is_due = [&](Offset end) -> Result<bool> {
+      if (end <= 0) return false;
+      return run_and_wait<bool>(core->route(), [&] {
+        return core->is_closed() || is_worth_deleting(*core, offsets.log_start, end, bytes_min);
+      });
     };
-    ONCELOG_TRY_ASSIGN(const bool deletes, run_and_wait<bool>(core->route(), is_due));
+    ONCELOG_TRY_ASSIGN(bool deletes, is_due(consumed.end));
     if (!deletes) return {};
+    if (!consumed.is_complete) {
+      if (consumed.end > offsets.log_start) warn_of(*core, consumed.without_offset);
+      return {};
+    }
+    Offset end = consumed.end;
+    if (consumed.committed_end < end) {
+      ONCELOG_TRY_ASSIGN(end, first_committed_offset(core->name(), end));
+      ONCELOG_TRY_ASSIGN(deletes, is_due(end));
+      if (!deletes) return {};
+    }
     ONCELOG_TRY_ASSIGN(const bool matches, matches_fingerprints(core));
     if (!matches) return {};
     for (const std::shared_ptr<Log>& commits : offset_logs_) {
@@ -62,42 +83,69 @@ class ConsumedInput {
     ONCELOG_TRY(log.delete_records(end));
     const auto drop = [&](const auto& done) { core->catch_up_on_retention(false, done); };
     ONCELOG_TRY(wait_for<std::size_t>(core->route(), drop));
-    return remove_deleted_files_now(store_->shard().io().files(), log.directory());
+    return wait_for_status(core->route(),
+                           [&](const Done& done) { core->remove_deleted_files(done); });
   }
 
  private:
-  /// -1 unless every group has a commit in the log's range.
-  Offset consumed_end(const Log& log, const LogOffsets& offsets) const {
+  Consumption find_consumption(const Log& log, const LogOffsets& offsets) const {
     const std::string topic_id = log.topic_id();
-    Offset end = offsets.last_stable;
-    for (const auto& group : groups_) {
-      const auto found = group.find(log.name());
-      if (found == group.end()) return kNoOffset;
-      const StoredOffset& stored = found->second;
-      if (stored.origin.kind != OffsetKind::kCommit) return kNoOffset;
-      if (stored.offset < offsets.log_start ||
-          stored.offset > std::max(offsets.log_end, offsets.high_watermark))
-        return kNoOffset;
-      if (!stored.topic_id.empty() && !topic_id.empty() && stored.topic_id != topic_id)
-        return kNoOffset;
-      end = std::min(end, stored.offset);
+    const auto is_in_log = [&](const StoredOffset& stored) {
+      return stored.offset >= offsets.log_start &&
+             stored.offset <= std::max(offsets.log_end, offsets.high_watermark) &&
+             (stored.topic_id.empty() || topic_id.empty() || stored.topic_id == topic_id);
+    };
+    Consumption consumed{offsets.last_stable, offsets.last_stable};
+    for (const auto& [group, stored] : groups_) {
+      const auto found = stored.find(log.name());
+      if (found != stored.end() && found->second.origin.kind == OffsetKind::kProvisional) {
+        consumed.is_complete = false;  // its consumer has opened, and is about to read
+      } else if (found == stored.end() || !is_in_log(found->second)) {
+        consumed.is_complete = false;
+        consumed.without_offset.push_back(group);
+      } else {
+        const bool is_commit = found->second.origin.kind == OffsetKind::kCommit;
+        consumed.end = std::min(consumed.end, found->second.offset);
+        consumed.committed_end =
+            std::min(consumed.committed_end, is_commit ? found->second.offset : offsets.log_start);
+      }
     }
-    return end;
+    return consumed;
+  }
+
+  void warn_of(const LogCore& log, const std::vector<std::string>& groups) const {
+    for (const std::string& group : groups) {
+      if (!store_->clients().add_blocking_group(log.name().topic, group)) continue;
+      log.notify(StoreEvent::Kind::kWarning,
+                 "delete_consumed keeps the input, because the group \"" + group +
+                     "\" has no offset in this log; start its consumer, or correct the list of "
+                     "groups");
+    }
+  }
+
+  /// At most `end`. A start that skips records, such as that of kLatest, has not consumed them.
+  Result<Offset> first_committed_offset(const TopicPartition& name, Offset end) const {
+    ONCELOG_TRY_ASSIGN(const auto reader,
+                       Consumer::open(backend_, {name}, {.bytes_max = 16 << 10, .records_max = 1}));
+    ONCELOG_TRY_ASSIGN(const auto records, reader->poll());
+    return std::min(
+        end, records.empty() ? reader->positions().at(0).offset : records.front().record.offset);
   }
 
   Result<bool> matches_fingerprints(const std::shared_ptr<LogCore>& core) const {
     const ConsumerOptions options;
     AssignedPartition reader(core, store_, options, [] {});
-    for (const auto& group : groups_) {
-      reader.resume_at(group.at(core->name()));
+    for (const auto& [group, stored] : groups_) {
+      reader.resume_at(stored.at(core->name()));
       ONCELOG_TRY_ASSIGN(const std::string divergence, reader.find_divergence());
       if (!divergence.empty()) return false;
     }
     return true;
   }
 
+  const Backend& backend_;
   const std::shared_ptr<StoreCore> store_;
-  std::vector<std::map<TopicPartition, StoredOffset>> groups_;
+  std::map<std::string, std::map<TopicPartition, StoredOffset>> groups_;
   std::vector<std::shared_ptr<Log>> offset_logs_;
 };
 
@@ -130,9 +178,9 @@ Status Backend::delete_consumed(const std::string& topic,
     }
     logs.push_back(found.open);
   }
-  ConsumedInput input(core);
+  ConsumedInput input(*this);
   for (const std::string& group : groups)
-    ONCELOG_TRY(input.add_group(*offsets, group));
+    ONCELOG_TRY(input.add_group(group));
   Status first;
   for (const std::shared_ptr<LogCore>& log : logs) {
     const Status deleted = input.delete_from(log, postponed_bytes_max(count));

@@ -3,6 +3,8 @@
 
 #include "oncelog/consumer.h"
 
+#include "recovery/inspect/table_marks.h"
+#include "txn/client/table_losses.h"
 #include "txn/records/internal_records.h"
 #include "txn/shard/shard_calls.h"
 #include "txn/store/store_core.h"
@@ -50,10 +52,13 @@ Result<std::shared_ptr<LogCore>> open_changelog(Store& store, const std::string&
         .at(topic);
   }
   if (!count.ok()) {
-    // Tombstones, markers and replaced files would otherwise outweigh the state.
+    if (count.error().code != ErrorCode::kNotOpen) ONCELOG_TRY(check_changelog_is_new(core, name));
+    // Tombstones, markers, recent records and replaced files would otherwise outweigh the state. A
+    // broker's defaults replace only the settings that are not named.
     ONCELOG_TRY(store.open_log_with(name, {.config = {{"cleanup.policy", "compact"},
                                                       {"delete.retention.ms", "0"},
-                                                      {"file.delete.delay.ms", "0"}}}));
+                                                      {"file.delete.delay.ms", "0"},
+                                                      {"min.compaction.lag.ms", "0"}}}));
   } else if (core.find_unborrowed(name).open == nullptr) {
     ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, core.find_settings(name));
     if (!stored) {
@@ -67,12 +72,19 @@ Result<std::shared_ptr<LogCore>> open_changelog(Store& store, const std::string&
   }
   std::shared_ptr<LogCore> log = core.find(name).open;
   if (log == nullptr) return make_error(ErrorCode::kNotOpen, "the log was closed").at(topic);
-  ONCELOG_TRY(check_changelog_policy(topic, log->options()));
+  if (const Status suits = check_changelog_policy(topic, log->options()); !suits.ok()) {
+    // If the policy was lost with the directory, that loss is the cause.
+    const auto marks = TableMarks::load(core.shard().io().files(), log->directory());
+    if (!marks.ok() || !marks->is_recreated) return suits.error();
+    ONCELOG_TRY(check_changelog_is_whole(core, log));
+    return suits.error();
+  }
+  ONCELOG_TRY(check_changelog_is_whole(core, log));
   return log;
 }
 
 Status read_changelog(const Backend& backend, const std::shared_ptr<LogCore>& core,
-                      const std::function<void(const RecordView&)>& apply) {
+                      const std::function<void(std::span<const ConsumedRecord>)>& apply) {
   // Readers may not see the last marker yet.
   ONCELOG_TRY(wait_for_status(core->route(), [&](const Done& done) {
     if (core->is_closed() || core->accepted_end() <= core->view().offsets().last_stable)
@@ -95,8 +107,8 @@ Status read_changelog(const Backend& backend, const std::shared_ptr<LogCore>& co
             .at(to_string(name))
             .with_offset(change.record.offset);
       }
-      apply(change.record);
     }
+    apply(changes);
     const Offset next = reader->positions().at(0).offset;
     if (std::exchange(position, next) == next) {
       return make_error(ErrorCode::kBusy, "the end of the changelog is not readable yet; retry")

@@ -1,21 +1,11 @@
-// The claims of all tables in the process.
+// Grants and revokes the claims of a store's tables.
 #include "txn/client/table_claim.h"
 
-#include <map>
 #include <utility>
 
 #include "txn/shard/shard_calls.h"
 
 namespace oncelog {
-namespace {
-
-struct TableClaims {
-  Mutex mutex;
-  std::map<std::pair<const StoreCore*, std::string>, std::weak_ptr<TableClaim>> by_topic
-      ONCELOG_GUARDED_BY(mutex);
-};
-
-}  // namespace
 
 Result<std::shared_ptr<TableClaim>> TableClaim::acquire(const ProducerSession& session,
                                                         const std::shared_ptr<LogCore>& log,
@@ -28,10 +18,10 @@ Result<std::shared_ptr<TableClaim>> TableClaim::acquire(const ProducerSession& s
   claim->lease_ = session.lease();
   ONCELOG_TRY(wait_for_status(session.store().shard(),
                               [&](const Done& done) { done(claim->read_fences(session)); }));
-  static TableClaims claims;
+  TableClaims& claims = session.store().clients().table_claims();
   const MutexLock lock(claims.mutex);
   std::erase_if(claims.by_topic, [](const auto& entry) { return entry.second.expired(); });
-  std::weak_ptr<TableClaim>& current = claims.by_topic[{&session.store(), log->name().topic}];
+  std::weak_ptr<TableClaim>& current = claims.by_topic[log->name().topic];
   if (const std::shared_ptr<TableClaim> holder = current.lock()) {
     if (holder->excludes(*claim)) {
       return make_error(ErrorCode::kAlreadyExists,

@@ -240,6 +240,25 @@ bool Reserve::release_piece(Demand& demand) {
   return held_.bytes() < before || held_.spares() < spares;
 }
 
+bool Reserve::release_spare_bytes(std::int64_t bytes) {
+  std::unique_lock lock(mutex_);
+  const Result<std::int64_t> free = files_.free_bytes(directory_);
+  if (!free.ok()) return false;
+  const std::int64_t missing = bytes - std::max<std::int64_t>(*free - unusable_, 0);
+  if (missing <= 0) return true;
+  // The last release can overshoot by a piece, and one more is for the markers.
+  std::int64_t needed = kept_bytes() + closing_bytes() + 2 * ReserveFiles::step_of(wanted_);
+  for (const auto& [number, usage] : journals_)
+    needed += usage.tail_bytes;
+  const std::int64_t target = held_.bytes() - missing;
+  if (target < needed) return false;
+  lock.unlock();
+  for (Demand demand; held_bytes() > target;) {
+    if (!release_piece(demand)) return false;
+  }
+  return true;
+}
+
 /// Recreates the reserve files that another program has deleted. Unlike growth, this does not wait
 /// for a margin of free space: appends would use up the freed space, and leave none for the next
 /// start. REQUIRES: mutex_ is held.

@@ -79,6 +79,9 @@ class Reserve {
   }
   /// Marks the directory full and releases a piece. Returns false if none could be released.
   bool release_piece(Demand& demand);
+  /// Releases pieces until the file system has `bytes` free. Returns false, and releases none, if
+  /// the rest would not let the tails be written, transactions end and logs close.
+  bool release_spare_bytes(std::int64_t bytes);
   /// Replaces deleted files, and grows the reserve if there is space for the whole missing part and
   /// a margin.
   Status refill();

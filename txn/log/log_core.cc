@@ -54,6 +54,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       swapper_(context(),
                {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
       compactor_(context(), derived_files_, tail_, roller_, checkpoint_scheduler_, swapper_),
+      shrinker_(context(), compactor_, reaper_),
       reloader_(context(),
                 {derived_files_, tail_, appender_, preparer_, checkpoint_scheduler_, copy_},
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
@@ -200,6 +201,13 @@ LogGauges LogCore::gauges() const {
 
 void LogCore::move_to(const LogDestination& move, const Done& done) {
   tasks_.start(reloader_.move_to(move, [this] { return final_files(); }), done);
+}
+
+void LogCore::compact(const CompactionRequest& request, const CompactionDone& done) {
+  tasks_.start(compactor_.compact(request), [this, done](Result<CompactionResult> result) {
+    shrinker_.on_other_pass_ended();
+    if (done) done(std::move(result));
+  });
 }
 
 Result<Admission> LogCore::wait_for_admission(LogOperation operation) {

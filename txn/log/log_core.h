@@ -45,6 +45,7 @@
 #include "txn/log/maintenance/compactor.h"
 #include "txn/log/maintenance/file_reaper.h"
 #include "txn/log/maintenance/log_scrub.h"
+#include "txn/log/maintenance/log_shrinker.h"
 #include "txn/log/maintenance/retention.h"
 #include "txn/log/maintenance/segment_swapper.h"
 #include "txn/log/options_editor.h"
@@ -103,14 +104,14 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   bool is_readable(Offset offset, Isolation isolation) const;
   /// For a log of an internal topic: the partition count that its coordinator uses.
   void set_internal_partitions(std::int32_t count) { appender_.set_internal_partitions(count); }
-  /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
-  void keep_small() { is_kept_small_ = true; }
-  bool is_kept_small() const { return is_kept_small_; }
+  LogShrinker& shrinker() { return shrinker_; }
+  const LogShrinker& shrinker() const { return shrinker_; }
   SettingsWriter& settings() { return settings_; }
   DamageMonitor& damage() { return damage_; }
   const TieredReader& tiers() const { return tiers_; }
   /// Moving the log changes its data directory, so call this only on the log's shard.
   const DataDir& data_dir() const { return *env_.data_dir; }
+  DataDir& data_dir() { return *env_.data_dir; }
   RemoteServices& remote_services() const { return *env_.remote; }
   ManifestCopy& manifest_copy() { return copy_; }
   const ManifestCopy& manifest_copy() const { return copy_; }
@@ -258,11 +259,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                  std::move(done));
   }
   const Retention& retention() const { return retention_; }
-  void compact(const CompactionRequest& request, const CompactionDone& done) {
-    tasks_.start(compactor_.compact(request), done);
-  }
+  void compact(const CompactionRequest& request, const CompactionDone& done);
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
-  bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
+  /// Removes the files of deleted segments without their delay.
+  void remove_deleted_files(Done done) { reaper_.remove_now(std::move(done)); }
   std::vector<ScrubbedSegment> segments_to_scrub() const;
   /// Whether the log has the segment, and no truncation, deletion or compaction is changing it.
   bool is_settled(const ScrubbedSegment& scrubbed) const;
@@ -360,11 +360,11 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Retention retention_;
   SegmentSwapper swapper_;
   Compactor compactor_;
+  LogShrinker shrinker_;
   LogReloader reloader_;
   ReloadWatchers reload_watchers_;
   std::atomic<std::uint64_t> loads_{0};
   std::atomic<WaitId> last_wait_id_{0};
-  std::atomic<bool> is_kept_small_{false};
   bool loaded_clean_ = false;
   bool closed_clean_ = false;
 };

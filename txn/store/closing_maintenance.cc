@@ -145,9 +145,11 @@ Status ClosingMaintenance::compact(LogCore& log, bool is_outgrown) const {
 Status ClosingMaintenance::compact_due(const Logs& logs) const {
   constexpr double kOutgrown = 3;  // above every priority of `compaction_wanted`
   std::vector<double> priorities(logs.size());
+  std::vector<const LogCore*> paced(logs.size());
   const auto rate = [&](const LogCore& log, std::size_t i) {
+    if (log.shrinker().is_paced()) paced[i] = &log;
     if (options_.compaction_interval_ms > 0) priorities[i] = log.compaction_wanted();
-    if (log.is_kept_small() && log.has_outgrown_live_state()) priorities[i] = kOutgrown;
+    if (log.shrinker().is_due()) priorities[i] = kOutgrown;
   };
   ONCELOG_TRY(control_.run_blocking([&](Shard::Waiter& waiter) {
     visit_logs(control_, logs, rate, [&waiter] { waiter.finish(); });
@@ -159,6 +161,7 @@ Status ClosingMaintenance::compact_due(const Logs& logs) const {
   for (const auto& [priority, log] : due) {
     const Status compacted = compact(*log, priority >= kOutgrown);  // it reports other failures
     if (compacted.ok() || compacted.error().code != ErrorCode::kBusy) continue;
+    if (std::ranges::count(paced, log) > 0) continue;  // its table's next open finishes the work
     log->notify(StoreEvent::Kind::kWarning,
                 "compaction did not finish within close_maintenance_ms=" +
                     std::to_string(options_.close_maintenance_ms) +

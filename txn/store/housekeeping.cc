@@ -24,7 +24,7 @@ constexpr std::int64_t kFirstRoundMsMax = 30'000;
 std::shared_ptr<LogCore> find_outgrown_log(const LogRegistry& logs) {
   for (const std::string_view topic : {kOffsetsLogTopic, kTransactionLogTopic}) {
     for (const std::shared_ptr<LogCore>& log : logs.cores_of(topic)) {
-      if (log->is_kept_small() && log->route().is_here() && log->has_outgrown_live_state() &&
+      if (log->route().is_here() && log->shrinker().is_due() &&
           log->background().may_start(BackgroundTask::kCompaction))
         return log;
     }
@@ -106,8 +106,7 @@ void Housekeeping::queue_if_due(LogCore& log) {
   if (const double priority = log.compaction_wanted(); priority > 0) {
     due_.emplace(priority, log.weak_from_this());
   } else if (log.background().is_failing(BackgroundTask::kCompaction) &&
-             log.check_writable_now().ok() &&
-             !(log.is_kept_small() && log.has_outgrown_live_state())) {
+             log.check_writable_now().ok() && !log.shrinker().is_due()) {
     log.background().record(BackgroundTask::kCompaction, {});  // nothing is left to retry
   }
 }
@@ -122,7 +121,7 @@ void Housekeeping::compact_next() {
 
 void Housekeeping::start_pass(LogCore& log, const CompactionRequest& request) {
   ONCELOG_ASSERT(!is_compacting_);
-  const bool is_kept_small = log.is_kept_small();
+  const bool is_kept_small = log.shrinker().is_kept_small();
   is_compacting_ = log.background().start(BackgroundTask::kCompaction, [&](const Done& done) {
     log.compact(request, [this, done, is_kept_small](const Result<CompactionResult>& outcome) {
       done(outcome.status());

@@ -135,7 +135,7 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
     }
   }
   for (const std::shared_ptr<LogCore>& log : loaded) {
-    log->keep_small();
+    log->shrinker().keep_small();
     log->set_internal_partitions(partitions);
   }
   return {};

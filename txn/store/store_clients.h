@@ -1,15 +1,28 @@
-// Notifies a store's producers and consumers of the changes that they cannot see in their logs.
+// Notifies a store's producers and consumers of the changes that they cannot see in their logs, and
+// holds the state that they share.
 //
 // THREADS  any.
 #pragma once
 
 #include <list>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "oncelog/types.h"
 
 #include "storage/base/thread_annotations.h"
 
 namespace oncelog {
+
+class TableClaim;
+
+struct TableClaims {
+  Mutex mutex;
+  std::map<std::string, std::weak_ptr<TableClaim>> by_topic ONCELOG_GUARDED_BY(mutex);
+};
 
 class StoreClients {
  public:
@@ -56,9 +69,18 @@ class StoreClients {
     const MutexLock lock(mutex_);
     return is_closing_;
   }
+  TableClaims& table_claims() { return table_claims_; }
+  /// Records that `group` keeps the input in `topic` from being deleted. False if that is known.
+  bool add_blocking_group(const std::string& topic, const std::string& group)
+      ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return blocking_groups_.emplace(topic, group).second;
+  }
 
  private:
+  TableClaims table_claims_;
   Mutex mutex_;
+  std::set<std::pair<std::string, std::string>> blocking_groups_ ONCELOG_GUARDED_BY(mutex_);
   std::list<Client*> all_ ONCELOG_GUARDED_BY(mutex_);
   bool is_closing_ ONCELOG_GUARDED_BY(mutex_) = false;
 };

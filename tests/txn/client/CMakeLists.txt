@@ -5,6 +5,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/offset_store_test.cc
   ../offsets/offset_table_test.cc
   backend_test.cc
+  changelog_size_test.cc
   client_limits_test.cc
   configure_test.cc
   consumed_input_test.cc
@@ -27,6 +28,8 @@ oncelog_add_tests(oncelog_clients_tests unit
   service_owner_test.cc
   shared_descriptors_test.cc
   stored_start_test.cc
+  table_entries_test.cc
+  table_loss_test.cc
   table_test.cc
   topics_test.cc
   transaction_input_test.cc)

@@ -1,4 +1,4 @@
-// Backend::delete_consumed. The job model covers stored starts.
+// Backend::delete_consumed.
 #include "tests/txn/client/backend_fixture.h"
 
 namespace oncelog::testing::consumed_input_test {
@@ -52,6 +52,40 @@ TEST_F(DeleteConsumed, IgnoresACommitForOtherRecords) {
   ASSERT_OK(backend_.offsets->commit(
       "h", {{.partition = {"in", 0}, .offset = 1, .topic_id = "BBBBBBBBBBBBBBBBBBBBBA"}}));
   EXPECT_EQ(start_after({"h"}), 0);
+}
+
+TEST_F(DeleteConsumed, DeletesBelowAStoredStartOnlyUpToACommittedRecord) {
+  ASSERT_OK(producer_->begin());
+  ASSERT_OK(producer_->send_to("in", {.value = "aborted"}));
+  ASSERT_OK(producer_->flush());
+  ASSERT_OK(producer_->abort());
+  ASSERT_OK(log({"in", 0})->roll());
+  add_segment("skipped");
+  const auto latest =
+      Consumer::subscribe(backend_, {"in"}, {.group = "h", .reset = OffsetReset::kLatest}).value();
+  EXPECT_EQ(start_after({"h"}), 0);  // the start is still provisional
+  ASSERT_EQ(poll(*latest), "");
+  EXPECT_EQ(start_after({"h"}), 2);
+  EXPECT_EQ(start_after({"h"}), 2);
+}
+
+TEST_F(DeleteConsumed, WarnsOnceOfAGroupWithoutAnOffsetWhenADeletionIsDue) {
+  const auto warnings = std::make_shared<int>(0);
+  machine_.options().listener = [warnings](const StoreEvent& event) {
+    if (event.message.find("the group \"typo\"") != std::string::npos) ++*warnings;
+  };
+  ASSERT_OK(reopen());
+  const auto warnings_after_call = [&] {
+    EXPECT_EQ(start_after({"g", "typo"}), 0);
+    backend_.store->poll(0);
+    return *warnings;
+  };
+  feed({{.value = "v"}});
+  ASSERT_OK(commit("g", 1));
+  EXPECT_EQ(warnings_after_call(), 0);
+  ASSERT_OK(log({"in", 0})->roll());
+  EXPECT_EQ(warnings_after_call(), 1);
+  EXPECT_EQ(warnings_after_call(), 1);
 }
 
 TEST_F(DeleteConsumed, PostponesLessInEachOfManyPartitions) {

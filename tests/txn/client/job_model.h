@@ -53,7 +53,9 @@ struct Partition {
     return static_cast<std::size_t>(found - inputs.begin());
   }
   bool is_consumed_below(std::int64_t offset) const {
-    return stored && stored->kind >= Stored::kStartOrCommit && next(offset) <= next(stored->offset);
+    if (!stored || stored->kind == Stored::kProvisional) return false;
+    // A start has consumed no input, but may follow markers and aborted records.
+    return next(offset) <= next(stored->kind == Stored::kStart ? start : stored->offset);
   }
   void allow_repeats(std::int64_t from) {
     for (std::size_t i = next(from); i < inputs.size(); ++i)

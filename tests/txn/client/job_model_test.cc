@@ -6,6 +6,7 @@
 #include <array>
 #include <atomic>
 #include <cstdlib>
+#include <functional>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -21,6 +22,8 @@
 #include "oncelog/oncelog.h"
 #include "oncelog/sim.h"
 #include "oncelog/table.h"
+
+#include "tests/txn/client/changelog_losses.h"
 
 namespace oncelog::testing::job_model {
 namespace {
@@ -122,6 +125,7 @@ class Sequence {
       if (one_in(3)) return {};
     }
     if (keeps_state_ && one_in(12)) return replace_worker(worker);
+    if (keeps_state_ && one_in(16)) return lose_state(worker.id);
     if (choice < 47) return rewind(worker);
     if (choice < 52 && worker.held.empty() && index < worker.cursors.size())
       return seek(worker, index, draw_offset(model_.partitions[index]));
@@ -169,10 +173,11 @@ class Sequence {
     logs_.clear();
     backend_ = {};
   }
-  Status restart(bool is_clean) {
+  Status restart(bool is_clean, const std::function<Status(FileSystem&)>& meanwhile = nullptr) {
     note(is_clean ? "close" : "kill");
     if (is_clean) ONCELOG_TRY(backend_.close());
     kill();
+    if (meanwhile) ONCELOG_TRY(meanwhile(SimIo(disk_, {random_(), clock_}).files()));
     if (one_in(4)) listed_ = draw_retention();
     return open_store(model_.partitions.size() + (one_in(3) ? 1 : 0));
   }
@@ -352,6 +357,24 @@ class Sequence {
     const Worker fenced = std::exchange(worker, Worker{worker.id});
     ONCELOG_TRY(start(worker));
     return require(!fenced.table->get("0").ok(), "a fenced table shows its state");
+  }
+  Status lose_state(const std::string id) {  // a copy, because the workers are replaced
+    const std::size_t kind = below(ChangelogLoss::kKinds);
+    note(id, "loses state of kind", kind);
+    ChangelogLoss loss(static_cast<ChangelogLoss::Kind>(kind), "/d", id);
+    stop_workers();
+    ONCELOG_TRY(loss.begin(backend_, counts_[id]));
+    const std::string away = "/away" + std::to_string(random_());
+    ONCELOG_TRY(restart(loss.is_offline() || one_in(2),
+                        [&](FileSystem& files) { return loss.finish(files, away); }));
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      ONCELOG_TRY_ASSIGN(const bool is_refused, loss.is_refused(backend_));
+      ONCELOG_TRY(require(is_refused != loss.is_reset(), "a table opens despite a loss, or not"));
+      ONCELOG_TRY(loss.recreate(backend_));
+      ONCELOG_TRY(restart(one_in(2)));
+    }
+    if (!loss.keeps_entries()) counts_[id].clear();
+    return restart(true, [&](FileSystem& files) { return loss.accept(files); });
   }
   Status check_table(const Worker& worker) {
     if (!keeps_state_) return {};

@@ -60,6 +60,40 @@ TEST_P(JobCost, ATableAddsNoSyncToACommitAndNoReadToAnAbort) {
   EXPECT_LE(restore.read_bytes, 4096 + 30 * GetParam());
 }
 
+TEST_P(JobCost, AStoredStartCostsOneSmallReadWhileItProtectsRecords) {
+  const auto log = world_.store().open_log({"in", 0}).value();
+  for (int i = 0; i < GetParam(); ++i)
+    ASSERT_OK(log->append(small_batch()));
+  ASSERT_OK(log->roll());
+  const auto consumer =
+      Consumer::subscribe(backend_, {"in"}, {.group = "g", .reset = OffsetReset::kLatest}).value();
+  ASSERT_OK(consumer->poll());
+
+  const IoCost kept =
+      world_.measure([&](CostWorld&) { ASSERT_OK(backend_.delete_consumed("in", {"g"})); });
+
+  EXPECT_EQ(log->offsets().log_start, 0);
+  EXPECT_EQ(kept.written_bytes + kept.syncs, 0);
+  EXPECT_LE(kept.read_bytes, 32'768);
+}
+
+TEST_P(JobCost, AdoptingAChangelogTakesTwoSyncs) {
+  const auto log =
+      world_.store().open_log_with({"state", 0}, {.config = {{"cleanup.policy", "compact"}}});
+  const auto producer = Producer::open(backend_, {.transactional_id = "p"}).value();
+  ASSERT_OK(producer->begin());
+  for (int i = 0; i < GetParam(); ++i)
+    ASSERT_OK(producer->send_to("state", {.key = std::to_string(i)}));
+  ASSERT_OK(producer->commit());
+  ASSERT_OK((*log)->flush());
+
+  const IoCost first =
+      world_.measure([&](CostWorld&) { ASSERT_OK(oncelog::Table::open(*producer, "state")); });
+
+  EXPECT_EQ(first.syncs, 2);
+  EXPECT_EQ(first.written_bytes, 0);
+}
+
 INSTANTIATE_TEST_SUITE_P(Sizes, JobCost, ::testing::Values(10, 100, 1000),
                          ::testing::PrintToStringParamName());
 

@@ -73,7 +73,8 @@ struct Backend {
   /// Errors: those of Store::back_up.
   Status back_up(const std::string& data_dir) const;
   /// Deletes the records of `topic` below the positions that all `groups` have durably committed,
-  /// and frees their space. Skips a partition in which a group has no valid commit. It postpones
+  /// and frees their space. A stored start counts up to the first committed record. Skips a
+  /// partition in which a group has no valid offset, and warns of that once. It postpones
   /// small deletions, so call it after every commit; see
   /// docs/reference/library.md#deleting-consumed-input.
   /// Errors:

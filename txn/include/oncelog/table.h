@@ -45,6 +45,8 @@ class Table {
   /// - kConcurrentTransactions: another producer has one in the topic. The message names it.
   /// - kAlreadyExists: the topic has a table whose producer is not fenced.
   /// - kInvalidRecord: a record has no key.
+  /// - kDamaged: the changelog has lost records or its directory. The message names the loss, and
+  ///   the ways to continue. A changelog whose records were all removed opens, with a warning.
   /// - Those of Store::open_log_with and Consumer::poll.
   static Result<std::unique_ptr<Table>> open(Producer& producer, const std::string& topic);
   explicit Table(std::shared_ptr<TableCore> core);

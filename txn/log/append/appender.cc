@@ -223,9 +223,10 @@ Status Appender::check_room(const AppendOp& op, std::int64_t queued) const {
 Status Appender::check_space(const AppendOp& op) const {
   const bool is_coordinator = op.options.origin == AppendOrigin::kCoordinator;
   if (is_coordinator || !env_.data_dir->reserve().is_full()) return {};
-  return make_error(ErrorCode::kDiskFull,
-                    "the disk is full: appends resume when space is available")
-      .at(env_.data_dir->path());
+  std::string message = "the disk is full: appends resume when space is available";
+  if (metadata_.options().cleanup_compact)
+    message += "; with the program stopped, `oncelog compact` frees this log's obsolete records";
+  return make_error(ErrorCode::kDiskFull, std::move(message)).at(env_.data_dir->path());
 }
 
 void Appender::note_refusal(const AppendOp& op, const Error& error) {

@@ -103,25 +103,13 @@ double Compactor::compaction_wanted() const {
   return range.overdue ? 1 + range.dirty_ratio() : range.dirty_ratio();
 }
 
-bool Compactor::has_outgrown_live_state() const {
-  constexpr std::int64_t kGrowthBytesMin = 1 << 20;
-  constexpr std::int64_t kRewritesPerByteMax = 8;
-  if (!lifecycle_.is_open() || lifecycle_.read_only() || !metadata_.options().cleanup_compact)
-    return false;
-  const std::int64_t active_bytes = segments_.active()->size();
-  if (segments_.all().size() == 1) return active_bytes >= kGrowthBytesMin;
-  const Cleanable range = cleanable();
-  return active_bytes + range.dirty_bytes >=
-         std::max(kGrowthBytesMin, range.clean_bytes / kRewritesPerByteMax);
-}
-
 Status Compactor::check_compaction(const Pass& run) const {
   ONCELOG_TRY(lifecycle_.check_writable());
   if (!metadata_.options().cleanup_compact) {
     return make_error(ErrorCode::kPolicyViolation, "cleanup.policy does not include \"compact\"")
         .at(metadata_.directory());
   }
-  if (env_.data_dir->reserve().is_full()) {
+  if (env_.data_dir->reserve().is_full() && !run.has_room) {
     return make_error(ErrorCode::kDiskFull,
                       "the disk is full, and compaction needs space for the new segments")
         .at(metadata_.directory());
@@ -143,16 +131,21 @@ Status Compactor::check_compaction(const Pass& run) const {
 Task<Result<CompactionResult>> Compactor::compact(CompactionRequest request) {
   ONCELOG_CO_TRY(check_compaction_options(metadata_.name(), request.options));
   if (request.rolls_first) {
-    ONCELOG_CO_TRY(
-        co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); }));
+    const Result<Offset> rolled =
+        co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); });
+    ONCELOG_CO_TRY(rolled.status());
+    last_roll_ = *rolled;
     // Leaves the writer's callback.
     co_await completion<Signal>([&](const auto& then) { env_.route->post(then); });
   }
   // Like any other write, a new pass makes a suspended log reload.
-  if (lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full())
+  if (lifecycle_.is(LogPhase::kSuspended) &&
+      (request.has_room || !env_.data_dir->reserve().is_full()))
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
   Pass run;
   run.deadline_ns = request.deadline_ns;
+  run.has_room = request.has_room;
+  run.map_bytes_min = request.map_bytes_min;
   ONCELOG_CO_TRY(check_compaction(run));
   run.admission = gate_.hold(LogOperation::kCompaction);
   if (!request.options.only_if_due) ONCELOG_CO_TRY(co_await seal_first());
@@ -225,6 +218,8 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
     };
   }
   task.options = metadata_.options();
+  task.options.cleaner_memory_bytes_max =
+      std::max(task.options.cleaner_memory_bytes_max, run.map_bytes_min);
   task.now_ms = env_.clock->wall_ms();
   leftover_bases_.merge(swapper_.take_unswapped_bases());
   if (unfinished_base_ != kNoOffset)

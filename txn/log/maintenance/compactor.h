@@ -50,6 +50,9 @@ struct CompactionRequest {
   bool rolls_first = false;  ///< so that the pass includes the active segment
   /// The pass cancels itself at this monotonic time.
   std::int64_t deadline_ns = kNoDeadline;
+  bool has_room =
+      false;  ///< the caller has made room for its copies, so a full disk is no obstacle
+  std::int64_t map_bytes_min = 0;  ///< raises log.cleaner.dedupe.buffer.size
 };
 
 using CompactionDone = std::function<void(Result<CompactionResult>)>;
@@ -66,8 +69,8 @@ class Compactor {
   Cleanable cleanable(bool drops_undecodable = false) const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
-  /// Whether enough was appended since the last pass to be worth a roll and another pass.
-  bool has_outgrown_live_state() const;
+  /// The base offset of the segment that the last `rolls_first` has started.
+  Offset last_roll() const { return last_roll_; }
   /// The paths of the files that an unfinished pass was writing.
   std::vector<std::string> unfinished_files() const;
   /// Any thread.
@@ -80,6 +83,8 @@ class Compactor {
     std::int64_t deadline_ns = kNoDeadline;
     std::int64_t begun_ns = 0;
     bool drops_undecodable = false;
+    bool has_room = false;
+    std::int64_t map_bytes_min = 0;
     Cleanable range;
     std::unique_ptr<Cleaner> cleaner;
     /// The result of the last cleaning step, until it is acted on.
@@ -117,6 +122,7 @@ class Compactor {
   SegmentSwapper& swapper_;
   CompactionFollowers followers_;
 
+  Offset last_roll_ = kNoOffset;
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
   std::set<Offset> leftover_bases_;     // of earlier passes' files, until a pass has removed them
 };

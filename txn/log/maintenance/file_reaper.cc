@@ -39,8 +39,7 @@ void FileReaper::add_deleted(std::vector<std::string>& paths) {
 }
 
 bool FileReaper::take_due_files() {
-  const bool is_full = env_.data_dir->reserve().is_full();
-  removal_.add(deleted_.take_due(is_full ? kUnlimited : env_.clock->wall_ms(), kFilesTaken));
+  removal_.add(deleted_.take_due(is_urgent() ? kUnlimited : env_.clock->wall_ms(), kFilesTaken));
   return !removal_.empty();
 }
 
@@ -67,6 +66,15 @@ void FileReaper::begin_removal() {
   request_removal_step();
 }
 
+void FileReaper::remove_now(Done done) {
+  if (!lifecycle_.is_open()) return done({});
+  is_awaited_ = true;
+  if (!removing_) removal_.try_again();
+  begin_removal();
+  is_awaited_ = removing_;
+  removing_ ? when_removed(std::move(done)) : done({});
+}
+
 void FileReaper::request_removal_step() {
   env_.maintenance->request_turn([this, weak = std::weak_ptr<void>(tasks_.keep_alive())] {
     const std::shared_ptr<void> self = weak.lock();
@@ -83,9 +91,7 @@ bool FileReaper::remove_some() {
     end_removal({});
     return false;
   }
-  // On a full disk, appends wait for the space.
-  IoScheduler* const scheduler =
-      env_.data_dir->reserve().is_full() ? nullptr : env_.data_dir->scheduler();
+  IoScheduler* const scheduler = is_urgent() ? nullptr : env_.data_dir->scheduler();
   tasks_.run(
       [this, scheduler]() -> Status {
         // With `discard`, freeing a piece occupies a device about as long as this transfer.
@@ -107,7 +113,7 @@ bool FileReaper::remove_some() {
 }
 
 void FileReaper::end_removal(const Status& status) {
-  removing_ = false;
+  removing_ = is_awaited_ = false;
   for (const std::function<void(Status)>& waiter : std::exchange(removal_waiters_, {}))
     waiter(status);
 }

@@ -31,6 +31,9 @@ class FileReaper {
   void add_deleted(std::vector<std::string>& paths);
   /// Starts to remove the files that are due. On a full disk all are due.
   void begin_removal();
+  /// Removes all files without their delay, and without yielding to other I/O, because the caller
+  /// waits for the space. A log that is not open keeps them.
+  void remove_now(Done done);
   /// As `begin_removal`, and repeats failed removals. Returns the next deadline.
   std::int64_t tick();
   bool is_removing() const { return removing_; }
@@ -45,6 +48,7 @@ class FileReaper {
   void on_reload() { static_cast<void>(removal_.take_all()); }
 
  private:
+  bool is_urgent() const { return is_awaited_ || env_.data_dir->reserve().is_full(); }
   bool take_due_files();
   void request_removal_step();
   bool remove_some();
@@ -60,6 +64,7 @@ class FileReaper {
   FileRemoval removal_{*env_.files};  // the files that are due
   std::set<std::int64_t> due_ms_;     // the wall-clock times in `deleted_`
   bool removing_ = false;
+  bool is_awaited_ = false;  // by `remove_now`, until the removal ends
   std::vector<Done> removal_waiters_;
 };
 

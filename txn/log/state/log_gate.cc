@@ -152,6 +152,11 @@ void LogGate::cancel_for(LogOperation operation, const std::stop_token& caller) 
   }
 }
 
+bool LogGate::has_pinning_backup() const {
+  return any_running(LogOperation::kBackup,
+                     [](const GateEntry& entry) { return entry.segments.last_base >= 0; });
+}
+
 void LogGate::cancel_pinning_backups() {
   for (const std::weak_ptr<GateEntry>& running :
        Running(running_.at(row_of(LogOperation::kBackup)))) {

@@ -76,7 +76,9 @@ class LogGate {
   [[nodiscard]] Admission hold(LogOperation operation, SegmentRange segments = {});
   /// Cancels what the arrival of `operation` would.
   void cancel_for(LogOperation operation, const std::stop_token& caller = {});
-  /// Cancels the backups that keep retention from freeing space.
+  /// Whether a backup keeps segments from being deleted or replaced.
+  bool has_pinning_backup() const;
+  /// Cancels such backups.
   void cancel_pinning_backups();
   /// Runs the waiting operations whose turn has come. Call it when the log fails or closes.
   void dispatch();

@@ -1,0 +1,79 @@
+// A table's hash table and undo list, compared with a map.
+#include "txn/client/table_entries.h"
+
+#include <map>
+#include <random>
+#include <string>
+
+#include <gtest/gtest.h>
+#include <malloc.h>
+
+namespace oncelog::testing::table_entries_test {
+namespace {
+
+using Map = std::map<std::string, std::string>;
+
+void expect_equal(const TableEntries& entries, const Map& expected) {
+  Map visited;
+  entries.for_each([&](auto key, auto value) { return visited.emplace(key, value).second; });
+  ASSERT_EQ(visited, expected);
+  std::int64_t bytes = 0;
+  for (const auto& [key, value] : expected) {
+    ASSERT_EQ(entries.find(key), value);
+    bytes += TableEntry::record_bytes(key, value);
+  }
+  ASSERT_EQ(entries.keys(), std::ssize(expected));
+  ASSERT_EQ(entries.bytes(), bytes);
+}
+
+TEST(TableEntries, AgreeWithAMapWhileTheyGrowAndShrink) {
+  std::mt19937 random(1);
+  TableEntries entries;
+  Map committed;
+  for (int transaction = 0; transaction < 400; ++transaction) {
+    const bool grows = transaction / 50 % 2 == 0;
+    Map next = committed;
+    for (int change = 0; change < 200; ++change) {
+      const std::string key = std::to_string(random() % 1000);
+      const bool puts = grows && random() % 4 != 0;
+      puts ? void(next[key] = std::string(random() % 3, 'v')) : void(next.erase(key));
+      entries.change(TableEntry(key, puts ? TableEntry::Value(next[key]) : std::nullopt));
+    }
+    expect_equal(entries, next);
+    const bool commits = random() % 4 != 0;
+    entries.end_transaction(commits);
+    if (commits) committed = next;
+    ASSERT_NO_FATAL_FAILURE(expect_equal(entries, committed));
+  }
+}
+
+TEST(TableEntries, RestoreTheLastRecordOfEachKey) {
+  std::mt19937 random(1);
+  std::vector<std::pair<std::string, std::string>> texts(20'000);
+  std::vector<ConsumedRecord> records;
+  Map expected;
+  for (auto& [key, value] : texts) {
+    key = std::to_string(random() % 3000);
+    value = std::to_string(random() % 200);
+    RecordView& record = records.emplace_back().record;
+    record.key = std::as_bytes(std::span(key));
+    if (random() % 3 != 0) record.value = std::as_bytes(std::span(value));
+    record.value ? void(expected[key] = value) : void(expected.erase(key));
+  }
+  TableEntries entries;
+  entries.restore(records);
+  expect_equal(entries, expected);
+}
+
+TEST(TableEntries, KeepOnlyTheCommittedValueOfAKeyThatChangesOften) {
+  const auto heap_bytes = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  const std::string value(100'000, 'v');
+  TableEntries entries;
+  const std::size_t before = heap_bytes();
+  for (int i = 0; i < 200; ++i)
+    entries.change(TableEntry("k", i % 3 == 0 ? std::nullopt : TableEntry::Value(value)));
+  EXPECT_LT(heap_bytes(), before + 3 * value.size());
+}
+
+}  // namespace
+}  // namespace oncelog::testing::table_entries_test

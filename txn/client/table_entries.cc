@@ -1,0 +1,173 @@
+// The hash table of a table.
+#include "txn/client/table_entries.h"
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <limits>
+#include <new>
+#include <utility>
+
+#include "storage/base/assert.h"
+#include "storage/base/xxh3.h"
+
+namespace oncelog {
+namespace {
+
+constexpr std::size_t kTableSlotsMin = 16;
+/// 2^64 divided by the golden ratio. The product's high bits depend on all bits of the factor.
+constexpr std::uint64_t kTableHashFactor = 0x9e3779b97f4a7c15;
+
+}  // namespace
+
+TableEntry::TableEntry(std::string_view key, Value value) {
+  constexpr std::size_t kBytesMax = std::numeric_limits<std::int32_t>::max();
+  const std::string_view stored = value.value_or("");
+  ONCELOG_ASSERT(key.size() <= kBytesMax && stored.size() <= kBytesMax);
+  header_.reset(new (::operator new(sizeof(Header) + key.size() + stored.size())) Header());
+  header_->key_bytes = key.size() & kBytesMax;
+  header_->value_bytes = value ? static_cast<std::int32_t>(stored.size()) : -1;
+  std::ranges::copy(stored, std::ranges::copy(key, bytes()).out);
+}
+
+std::int64_t TableEntry::record_bytes(std::string_view key, Value value) {
+  constexpr std::int64_t kFramingBytes = 8;
+  return kFramingBytes + std::ssize(key) + (value ? std::ssize(*value) : 0);
+}
+
+TableEntry::Value TableEntry::value() const {
+  if (header_->value_bytes < 0) return std::nullopt;
+  return std::string_view(bytes() + header_->key_bytes,
+                          static_cast<std::size_t>(header_->value_bytes));
+}
+
+bool TableEntry::overwrite(std::string_view value) {
+  if (std::ssize(value) != header_->value_bytes) return false;
+  std::ranges::copy(value, bytes() + header_->key_bytes);
+  return true;
+}
+
+TableEntries::TableEntries(std::uint64_t seed) : seed_((seed + 1) * kTableHashFactor) {
+  resize(kTableSlotsMin);
+}
+
+std::uint64_t TableEntries::hash_of(std::string_view key) const {
+  return (xxh3_64(std::as_bytes(std::span(key))) ^ seed_) * kTableHashFactor;
+}
+
+/// Returns the key's slot, or the free slot for it.
+std::size_t TableEntries::index_of(std::string_view key, std::uint64_t hash) const {
+  std::size_t index = home_of(hash);
+  while (slots_[index].entry && (slots_[index].hash != hash || slots_[index].entry.key() != key))
+    index = next_of(index);
+  return index;
+}
+
+TableEntry::Value TableEntries::find(std::string_view key) const {
+  const TableEntry& entry = slots_[index_of(key, hash_of(key))].entry;
+  return entry ? entry.value() : std::nullopt;
+}
+
+void TableEntries::count(const TableEntry& entry, std::int64_t sign) {
+  if (!entry || !entry.value()) return;
+  keys_ += sign;
+  bytes_ += sign * TableEntry::record_bytes(entry.key(), entry.value());
+}
+
+/// Returns the slot's previous entry. Invalidates all indexes if there was none.
+TableEntry TableEntries::replace(std::size_t index, std::uint64_t hash, TableEntry entry) {
+  count(entry, 1);
+  slots_[index].hash = hash;
+  TableEntry previous = std::exchange(slots_[index].entry, std::move(entry));
+  count(previous, -1);
+  if (!previous && ++used_ > slots_.size() / 4 * 3) resize(2 * slots_.size());
+  return previous;
+}
+
+/// Moves later entries into the gap, so that a search can end at the first free slot.
+void TableEntries::remove(std::size_t index) {
+  count(std::exchange(slots_[index].entry, {}), -1);
+  --used_;
+  const std::size_t mask = slots_.size() - 1;
+  for (std::size_t later = next_of(index); slots_[later].entry; later = next_of(later)) {
+    if (((later - home_of(slots_[later].hash)) & mask) < ((later - index) & mask)) continue;
+    slots_[index] = std::move(slots_[later]);
+    index = later;
+  }
+}
+
+/// The high bits of a hash choose its slot, so growth reads and writes both arrays in order.
+void TableEntries::resize(std::size_t count) {
+  Slots previous = std::exchange(slots_, Slots(count));
+  shift_ = std::countl_zero(std::uint64_t{count}) + 1;
+  const bool reseeds = count < previous.size();  // see the constructor
+  if (reseeds) seed_ = (seed_ + 1) * kTableHashFactor;
+  for (Slot& slot : previous) {
+    if (!slot.entry) continue;
+    if (reseeds) slot.hash = hash_of(slot.entry.key());
+    std::size_t index = home_of(slot.hash);
+    while (slots_[index].entry)
+      index = next_of(index);
+    slots_[index] = std::move(slot);
+  }
+}
+
+void TableEntries::restore_one(const RecordView& record, std::uint64_t hash) {
+  const std::size_t index = index_of(record.key_string(), hash);
+  TableEntry& entry = slots_[index].entry;
+  if (!record.value) {
+    if (entry) remove(index);
+  } else if (!entry || !entry.overwrite(record.value_string())) {
+    replace(index, hash, TableEntry(record.key_string(), record.value_string()));
+  }
+}
+
+/// Loads the slots of a group of records together, and then their entries, so that the cache misses
+/// overlap.
+void TableEntries::restore(std::span<const ConsumedRecord> records) {
+  ONCELOG_ASSERT(undo_.empty());
+  std::array<std::uint64_t, 64> hashes{};
+  while (!records.empty()) {
+    const std::size_t size = std::min(records.size(), hashes.size());
+    for (std::size_t i = 0; i < size; ++i) {
+      hashes.at(i) = hash_of(records[i].record.key_string());
+      __builtin_prefetch(&slots_[home_of(hashes.at(i))]);
+    }
+    for (const std::uint64_t hash : std::span(hashes).first(size)) {
+      std::size_t index = home_of(hash);
+      while (slots_[index].entry && slots_[index].hash != hash)
+        index = next_of(index);
+      if (slots_[index].entry) slots_[index].entry.prefetch();
+    }
+    for (std::size_t i = 0; i < size; ++i)
+      restore_one(records[i].record, hashes.at(i));
+    records = records.subspan(size);
+  }
+}
+
+std::int64_t TableEntries::change(TableEntry entry) {
+  const std::string_view key = entry.key();
+  const std::uint64_t hash = hash_of(key);
+  entry.set_uncommitted(true);
+  TableEntry previous = replace(index_of(key, hash), hash, std::move(entry));
+  if (!previous) previous = TableEntry(key, std::nullopt);
+  const std::int64_t replaced_bytes = std::ssize(previous.value().value_or(""));
+  if (!previous.is_uncommitted()) undo_.push_back(std::move(previous));
+  return replaced_bytes;
+}
+
+void TableEntries::end_transaction(bool commit) {
+  for (TableEntry& committed : std::exchange(undo_, {})) {
+    const std::uint64_t hash = hash_of(committed.key());
+    const std::size_t index = index_of(committed.key(), hash);
+    ONCELOG_ASSERT(slots_[index].entry && slots_[index].entry.is_uncommitted());
+    if (!commit) replace(index, hash, std::move(committed));
+    slots_[index].entry.set_uncommitted(false);
+    if (!slots_[index].entry.value()) remove(index);
+  }
+  // Otherwise `for_each` would keep the cost of the table's largest size.
+  const std::size_t enough = std::max(kTableSlotsMin, std::bit_ceil(2 * used_));
+  if (8 * enough <= slots_.size()) resize(enough);
+}
+
+}  // namespace oncelog
