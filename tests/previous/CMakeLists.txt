@@ -19,6 +19,7 @@ add_executable(oncelog_release_driver EXCLUDE_FROM_ALL
   driver/record_calls.cc
   driver/step.cc
   driver/store_calls.cc
+  driver/table_calls.cc
   driver/world_calls.cc)
 target_include_directories(oncelog_release_driver PRIVATE ../..)
 target_link_libraries(oncelog_release_driver PRIVATE

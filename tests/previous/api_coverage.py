@@ -5,11 +5,10 @@ import re
 from calls import CALLS
 from fields import STRUCTS
 
-CLASSES = ("Backend", "Consumer", "Log", "OffsetStore", "Producer")
+CLASSES = ("Backend", "Consumer", "Log", "OffsetStore", "Producer", "Table")
 
 CLUSTER = "needs a replicated broker, and Backend::open refuses it"
 NOT_DRAWN = {
-    "Backend.delete_consumed": "the driver lacks it; torture checks it against a model",
     "Backend.open_at": "uses the real disk; programs pass its preset to Backend::open",
     "CoordinatorOptions.cluster": CLUSTER,
     "Log.file_end": "shows the progress of background writes",

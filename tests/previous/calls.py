@@ -18,6 +18,7 @@ from fields import (
 CALLBACK = {"callback": "true"}
 CONSUMER = {"consumer": "1"}
 PRODUCER = {"producer": "1"}
+ENTRY = {**PRODUCER, "entry": "l m"}
 LOG = {"partition": PARTITION}
 POSITION = {**LOG, "offset": OFFSET}
 RECORDS = {**STRUCTS["RecordInput"], **CALLBACK, "count": "2 3 6"}
@@ -43,6 +44,7 @@ CALLS: dict[str, Fields] = {
     },
     "Backend.back_up": {},
     "Backend.close": {},
+    "Backend.delete_consumed": {"topic": "b", "groups": "h g,h"},
     "Store.open": {**STORE, **UNSTORED, **CONFIG},
     "Store.open_log": {**LOG, **STRUCTS["LogOptions"]},
     "Store.open_log_with": {**LOG, **UNSTORED, **CONFIG},
@@ -60,6 +62,12 @@ CALLS: dict[str, Fields] = {
     "Producer.complete": PRODUCER,
     "Producer.identity": PRODUCER,
     "Producer.destroy": PRODUCER,
+    "Table.open": {**PRODUCER, "topic": "a", "keep_previous": "true"},
+    "Table.put": {**ENTRY, "value": "v w long*300"},
+    "Table.erase": ENTRY,
+    "Table.get": ENTRY,
+    "Table.for_each": PRODUCER,
+    "Table.destroy": PRODUCER,
     "Consumer.open": {**CONSUMER, **STRUCTS["ConsumerOptions"], "partitions": PARTITIONS},
     "Consumer.subscribe": {**CONSUMER, **STRUCTS["SubscribeOptions"], "topics": "a,b b"},
     "Consumer.poll": {**CONSUMER, "timeout_ms": "-1 2"},

@@ -14,10 +14,11 @@ from program import Program, Step
 
 STORE_OPENS = ("Backend.open", "Store.open")
 CONSUMER_OPENS = ("Consumer.subscribe", "Consumer.open")
-CLIENTS = ("Consumer.", "Producer.", "OffsetStore.")
+CLIENTS = ("Consumer.", "Producer.", "OffsetStore.", "Table.")
 BEGINS = ("Producer.begin", "Producer.begin_with")
 ENDS = ("Producer.commit", "Producer.abort", "Producer.complete")
-WRITES = ("Producer.send", "Producer.send_to", "Producer.send_offsets", "Producer.prepare")
+SENDS = ("Producer.send", "Producer.send_to", "Producer.send_offsets", "Producer.prepare")
+WRITES = (*SENDS, "Table.put", "Table.erase")
 
 
 def first_match(globs: dict[str, float], name: str) -> float | None:
@@ -50,6 +51,7 @@ class Generator:
         self.restored: dict[str, str] = {}
         self.consumers: set[str] = set()
         self.producers: dict[str, str] = {}  # "idempotent", "idle" or "begun"
+        self.tables: set[str] = set()
         self.is_full = False
         self.has_backend = False
 
@@ -143,7 +145,9 @@ class Generator:
             self.prepare_consumer(step, consumer)
         if step.arguments.get("offset") == "returned" and self.has_backend and self.chance(0.5):
             self.add(Step("Consumer.poll", {}))
-        if step.call.startswith("Producer.") or "producer" in step.arguments:
+        if step.call.startswith("Table."):
+            self.prepare_table(step, producer)
+        if step.call.startswith(("Producer.", "Table.")) or "producer" in step.arguments:
             self.prepare_producer(step, producer)
         if step.call.startswith("Store.open_log") and self.chance(0.8):
             self.add(Step("Log.close", {"partition": step.arguments.get("partition", "a-0")}))
@@ -154,7 +158,10 @@ class Generator:
         if step.call == "exit":
             self.consumers.clear()
             self.producers.clear()
+            self.tables.clear()
         self.program.append(step)
+        if step.call == "Table.open":
+            self.program.append(Step("Table.for_each", {"producer": producer}))
 
     def prepare_consumer(self, step: Step, slot: str) -> None:
         if step.call in CONSUMER_OPENS:
@@ -163,6 +170,16 @@ class Generator:
             self.consumers.discard(slot)
         elif slot not in self.consumers:
             self.add(self.draw_open(CONSUMER_OPENS[self.chance(0.3)], consumer=slot))
+
+    def prepare_table(self, step: Step, slot: str) -> None:
+        if step.call == "Table.open":
+            if self.producers.get(slot) == "begun" and self.chance(0.9):
+                self.add(Step("Producer.commit", {"producer": slot}))
+            self.tables.add(slot)
+        elif step.call == "Table.destroy":
+            self.tables.discard(slot)
+        elif slot not in self.tables:
+            self.add(self.draw_open("Table.open", producer=slot))
 
     def prepare_producer(self, step: Step, slot: str) -> None:
         if step.call == "Producer.open":

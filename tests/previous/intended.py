@@ -14,6 +14,19 @@ CALLS_THAT_EXPIRE_NOTHING = {
     "Producer.send",
     "Store.open",
 }
+CALLS_THAT_COMMIT_NOTHING = {
+    "Backend.delete_consumed",
+    "Backend.open",
+    "Consumer.open",
+    "Consumer.poll",
+    "Consumer.subscribe",
+    "Log.roll",
+    "Producer.abort",
+    "Producer.begin",
+    "Producer.flush",
+    "Producer.open",
+    "Producer.send",
+}
 
 
 def keeps_order_after_refusal(found: Difference) -> bool:
@@ -41,6 +54,38 @@ def keeps_producer_in_emptied_log(found: Difference) -> bool:
     )
 
 
+def saves_producers_before_retention(found: Difference) -> bool:
+    """After retention and a kill, the previous release knew only a producer's last batch."""
+    return (
+        has_steps(found, WRITE, r"Log\.apply_retention", "exit")
+        and not has_steps(found, r"Backend\.close")
+        and found.current.endswith(" " + found.previous)
+    )
+
+
+def orders_verification_across_wrap(found: Difference) -> bool:
+    """A verification is pending, and one sequence is just below the wrap to 0."""
+    return has_steps(found, r"Log\.append .*guard=true|Log\.start_verification") and has_steps(
+        found, r"Log\.append .*base_sequence=214748364\d"
+    )
+
+
+def refuses_table_after_removal(found: Difference) -> bool:
+    """Records were removed from a log between two opens of its table."""
+    return has_steps(found, r"Table\.open", r"Log\.(delete_records|truncate)", r"Table\.open")
+
+
+def deletes_aborted_input(found: Difference) -> bool:
+    """All records are aborted, and the group has only a stored start."""
+    calls = {step.call for step in found.program[:-1]}
+    producers = (step for step in found.program if step.call == "Producer.open")
+    return (
+        calls <= CALLS_THAT_COMMIT_NOTHING
+        and all("transactional_id" in step.arguments for step in producers)
+        and has_steps(found, r"Producer\.abort", r"Consumer\.poll", r"Backend\.delete_consumed")
+    )
+
+
 RULES: list[Rule] = [
     Rule(
         "the log could store its pipelined second batch",
@@ -51,5 +96,26 @@ RULES: list[Rule] = [
         "The log now keeps its producers when it restarts empty there",
         r"observe log\.producer\.state: \(absent\) -> value",
         keeps_producer_in_emptied_log,
+    ),
+    Rule(
+        "because it first saves the sidecar",
+        r"observe log\.producer\.batches: value -> value",
+        saves_producers_before_retention,
+    ),
+    Rule(
+        "If a producer's sequence wrapped to 0",
+        r"Log\.append result\.status: "
+        r"(ok -> OUT_OF_ORDER_SEQUENCE_NUMBER|OUT_OF_ORDER_SEQUENCE_NUMBER -> ok)",
+        orders_verification_across_wrap,
+    ),
+    Rule(
+        "`Table::open` now refuses such a changelog",
+        r"Table\.open result\.status: \w+ -> DAMAGED",
+        refuses_table_after_removal,
+    ),
+    Rule(
+        "It now also deletes the aborted records and markers below a stored start",
+        r"observe log\.(log_start: higher|(aborted_txns|tiers|uncommitted): .*)",
+        deletes_aborted_input,
     ),
 ]

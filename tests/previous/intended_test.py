@@ -27,6 +27,33 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         ("Producer.send producer=1;", ""),
         ("(absent) | 0/-1/5/-1", "0/-1/5/-1 | (absent)"),
     ],
+    "Store.open;Log.append batch.producer.id=7000;Log.roll;Log.apply_retention;exit;Store.open;"
+    "observe | log[a-0].producer[7000].batches | 0/0/1 | 0/0/0 0/0/1": [
+        ("Log.apply_retention;", ""),
+        (";exit", ";Backend.close;exit"),
+        ("0/0/1 | 0/0/0 0/0/1", "0/0/0 0/0/1 | 0/0/1"),
+    ],
+    "Backend.open;Log.append guard=true batch.producer.id=7000;Log.truncate;"
+    "Log.append batch.producer.id=7000 batch.base_sequence=2147483646"
+    " | result.status | OUT_OF_ORDER_SEQUENCE_NUMBER | ok": [
+        (" guard=true", ""),
+        ("2147483646", "5"),
+        ("OUT_OF_ORDER_SEQUENCE_NUMBER", "INVALID_TXN_STATE"),
+    ],
+    "Backend.open;Table.open topic=a;Table.put;Log.delete_records offset=1;Table.open topic=a"
+    " | result.status | ok | DAMAGED": [
+        ("Log.delete_records offset=1", "Log.compact"),
+        ("Table.open topic=a;", ""),
+        ("ok | DAMAGED", "DAMAGED | ok"),
+    ],
+    "Backend.open;Producer.open transactional_id=p;Producer.begin;Producer.send;Producer.abort;"
+    "Consumer.subscribe group=g;Consumer.poll;Backend.delete_consumed;observe"
+    " | log[a-0].log_start | 0 | 2": [
+        (";Consumer.subscribe", ";Log.append;Consumer.subscribe"),
+        ("Consumer.poll;", ""),
+        (" transactional_id=p", ""),
+        ("0 | 2", "2 | 0"),
+    ],
 }
 
 

@@ -17,6 +17,7 @@ void add_offset_calls(Calls& calls);
 void add_producer_calls(Calls& calls);
 void add_record_calls(Calls& calls);
 void add_store_calls(Calls& calls);
+void add_table_calls(Calls& calls);
 void add_world_calls(Calls& calls);
 
 }  // namespace oncelog::driver

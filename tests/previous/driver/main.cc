@@ -22,6 +22,7 @@ Calls all_calls() {
   add_producer_calls(calls);
   add_record_calls(calls);
   add_store_calls(calls);
+  add_table_calls(calls);
   add_world_calls(calls);
   return calls;
 }

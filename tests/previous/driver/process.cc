@@ -100,6 +100,7 @@ void Process::finish_background_work() const {
 
 void Process::kill() {
   machine.kill_process();
+  tables.clear();
   producers.clear();
   readers.clear();
   backend = {};

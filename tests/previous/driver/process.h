@@ -17,6 +17,10 @@
 #include "tests/previous/driver/observations.h"
 #include "tests/previous/driver/step.h"
 
+namespace oncelog {
+class Table;
+}
+
 namespace oncelog::driver {
 
 /// Thrown by a step whose object is not open. Any subsequence of a program is thus a program.
@@ -34,6 +38,7 @@ struct Process {
   Backend backend = {};
   std::map<int, Reader> readers = {};
   std::map<int, std::unique_ptr<Producer>> producers = {};
+  std::map<int, std::shared_ptr<Table>> tables = {};  ///< by producer
 
   // These return the object that the step names, or throw Skipped.
   Store& store() const;
