@@ -36,11 +36,10 @@ TEST_F(RefusedByBroker, BecauseItsDiskIsStalled) {
   expect_order_is_kept();
 }
 
-TEST_F(RefusedByBroker, BecauseItsPartitionDoesNotExistYet) {
+TEST_F(RefusedByBroker, MayBeSkippedIfASingleNodeHadNoSuchTopic) {
   ASSERT_EQ(produce(0), KafkaError::kUnknownTopicOrPartition);
-  ASSERT_EQ(produce(1), KafkaError::kUnknownTopicOrPartition);
   create_topic(client_, "orders");
-  expect_order_is_kept();
+  EXPECT_EQ(produce(1), KafkaError::kNone);
 }
 
 TEST_F(RefusedByBroker, NotBecauseOfTheQueueOfItsLog) {

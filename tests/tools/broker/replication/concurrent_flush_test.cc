@@ -47,6 +47,28 @@ class ConcurrentFlush : public Replication {
   std::optional<KafkaError> outcome_;
 };
 
+TEST_F(ConcurrentFlush, ABatchDoesNotOvertakeOneThatCameBeforeItsPartition) {
+  const auto send_sequence = [this](Sequence sequence) {
+    Buffer batch = batch_of({"a"}, {.producer = {7, 0}, .base_sequence = sequence});
+    outcome_.reset();
+    client_->send<ProduceResponse>({1, kProduce, 12}, produce_to("new", 0, batch),
+                                   [this](const std::optional<ProduceResponse>& response) {
+                                     outcome_ = response
+                                                    ? response->topics.at(0).partitions.at(0).error
+                                                    : KafkaError::kNetworkException;
+                                   });
+    EXPECT_TRUE(cluster_.run_until([this] { return outcome_.has_value(); }));
+    return outcome_;
+  };
+  ASSERT_EQ(send_sequence(0), KafkaError::kUnknownTopicOrPartition);
+  cluster_.controller().create_topic("new", {{1, 2, 3}});
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+
+  EXPECT_EQ(send_sequence(1), KafkaError::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(send_sequence(0), KafkaError::kNone);
+  EXPECT_EQ(send_sequence(1), KafkaError::kNone);
+}
+
 // With the next test: no flush waits for another, so an acknowledgement takes one in sequence.
 TEST_F(ConcurrentFlush, OnlyTheLeadersFlushRemainsWhileItsDiskStalls) {
   stall({1});

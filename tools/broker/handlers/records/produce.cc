@@ -350,8 +350,12 @@ void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError 
 void ProduceCall::postpone(const std::string& topic, const Slot& slot, KafkaError error,
                            const std::string& reason) {
   Log* const log = slot.partition ? slot.partition->log.get() : nullptr;
-  if (slot.header && !context_.refused_batches->add({topic, slot.outcome->partition}, log,
-                                                    *slot.header, loop_.now_ms())) {
+  // A single node's metadata never lists a partition too early. If it lacks one, the topic was
+  // deleted, and its records would have been deleted with it.
+  const bool may_get_log = slot.partition || broker_.is_member();
+  if (slot.header && may_get_log &&
+      !context_.refused_batches->add({topic, slot.outcome->partition}, log, *slot.header,
+                                     loop_.now_ms())) {
     context_.caller->disconnect("too many batches were refused for partitions without a log");
   }
   reject(topic, *slot.outcome, error, reason);

@@ -229,7 +229,8 @@ final class RandomRequests {
     MemoryRecords batch = random.nextInt(4) > 0 ? MemoryRecords.withRecords(codec, records)
         : MemoryRecords.withIdempotentRecords(codec, between(1, 2), (short) between(0, 1),
             any(0, between(0, 3)), records);
-    if (rarely() && rarely()) {
+    // Unlike Kafka, oncelog holds back a corrupt batch's successors; see RefusedProduceTest.
+    if (rarely() && rarely() && !batch.firstBatch().hasProducerId()) {
       int last = batch.sizeInBytes() - 1;
       batch.buffer().put(last, (byte) ~batch.buffer().get(last));
     }
