@@ -26,7 +26,8 @@ Error lost_state_error(const std::string& loss, const std::string& directory,
                  "backup. To accept the loss and continue with the remaining state, run " +
                  accept(accepted_path) +
                  ". To reset the job, remove the changelog's directory, run " + accept(data_dir) +
-                 ", and reset its group with `oncelog groups`")
+                 ", which accepts all losses in that data directory, and reset its group with "
+                 "`oncelog groups`")
       .at(directory);
 }
 

@@ -432,17 +432,17 @@ void LogOpener::create_directories(std::span<Opening> openings) const {
     directory.is_replica = opening.options.effective_visibility() == Visibility::kEmbedder;
     directory.awaits_bucket =
         !opening.is_new && opening.options.remote_storage_enable && !directory.is_replica;
-    // A list need not repeat the cleanup.policy that was stored in the missing directory.
-    const bool may_be_changelog = (opening.options.cleanup_compact || opening.wanted->listed) &&
-                                  !directory.is_replica && !is_internal_topic(opening.name.topic);
-    directory.replaces_missing = may_be_changelog && directories_.find_listing(opening.name);
+    // Any log may be a changelog, because its cleanup.policy was stored in the missing directory.
+    directory.replaces_missing = !directory.is_replica && !is_internal_topic(opening.name.topic) &&
+                                 directories_.find_listing(opening.name) != nullptr;
   }
   create_partition_directories(io_, *environment_.shared_sync, created);
   for (std::size_t i = 0; i < created.size(); ++i) {
     new_logs[i]->status = created[i].status;
     if (!created[i].is_placed) continue;
     new_logs[i]->log.location = {created[i].data_dir, created[i].path};
-    if (!created[i].replaces_missing) continue;
+    const bool warns = new_logs[i]->options.cleanup_compact || new_logs[i]->wanted->listed;
+    if (!created[i].replaces_missing || !warns) continue;
     events_.emit(StoreEvent::Kind::kWarning, created[i].name,
                  "the offset checkpoints listed the partition, but its directory was missing; it "
                  "restarts at offset 0, so restore it or reset its consumers");

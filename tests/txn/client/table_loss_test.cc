@@ -159,6 +159,16 @@ TEST_F(TableLoss, OfTheDirectoryIsRefusedAlthoughAListHasCreatedItAgain) {
   expect_refusals_until_accepted("was missing", 0);
 }
 
+TEST_F(TableLoss, OfTheDirectoryIsRefusedAlthoughAToolHasCreatedItWithoutItsPolicy) {
+  ASSERT_OK(stop());
+  ASSERT_OK(files().rename(kDirectory, "/away"));
+  ASSERT_OK(reopen());
+  const auto created = backend_.store->open_log({"state", 0});
+  ASSERT_OK(created);
+  ASSERT_OK((*created)->configure({{"cleanup.policy", "compact"}}));
+  expect_refusals("was missing");
+}
+
 TEST_F(TableLoss, CanBeAcceptedBeforeATableHasReportedIt) {
   ASSERT_OK(changelog()->delete_records(changelog()->offsets().log_end));
   ASSERT_OK(stop());
