@@ -62,6 +62,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
     ONCELOG_TRY(check());
     const std::uint64_t version = version_;
     bool continues = true;
+    const Scan scan(scans_);
     entries_.for_each([&](std::string_view key, std::string_view value) {
       continues = visit(key, value);
       return continues && version_ == version;
@@ -75,14 +76,29 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
     constexpr std::int64_t kBytesPerCheck = 256 << 10;
     // A callback has ended the transaction, which may or may not include the current change.
     if (is_changing_) return claim_->revoke();
-    ++version_;  // a commit can move the slots too
-    modify([&] { entries_.end_transaction(commit); });
+    if (!commit && entries_.has_changes()) ++version_;
+    modify([&] {
+      entries_.end_transaction(commit);
+      if (scans_ == 0) entries_.free_slots();  // a visitor may commit
+    });
     unchecked_bytes_ += LogShrinker::kTransactionBytes;
     // An abort may follow a full disk, which only a compaction can end.
     if ((unchecked_bytes_ >= kBytesPerCheck || !commit) && check().ok()) check_size(false);
   }
 
  private:
+  /// Counts a `for_each` until it returns, or its visitor throws.
+  class Scan {
+   public:
+    explicit Scan(int& count) : count_(++count) {}
+    Scan(const Scan&) = delete;
+    Scan& operator=(const Scan&) = delete;
+    ~Scan() { --count_; }
+
+   private:
+    int& count_;
+  };
+
   /// After an exception, the entries may no longer match the log.
   template <class Work>
   void modify(const Work& work) {
@@ -127,7 +143,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
       };
       ONCELOG_TRY(read_changelog(producer_.session().backend(), log_, apply));
       if (log_->view().segments() != segments) continue;
-      entries_.end_transaction(true);
+      entries_.free_slots();
       return wait_for_status(log_->route(), [&](const Done& done) {
         shrinker.on_restored(compacted_end, kept);
         done({});
@@ -151,6 +167,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
   const std::shared_ptr<LogCore> log_;
   std::shared_ptr<TableClaim> claim_;
   TableEntries entries_;
+  mutable int scans_ = 0;
   std::uint64_t version_ = 0;
   std::int64_t unchecked_bytes_ = 0;  // written or made obsolete since `check_size`
   bool is_changing_ = false;

@@ -22,12 +22,16 @@ constexpr std::uint64_t kTableHashFactor = 0x9e3779b97f4a7c15;
 
 TableEntry::TableEntry(std::string_view key, Value value) {
   constexpr std::size_t kBytesMax = std::numeric_limits<std::int32_t>::max();
-  const std::string_view stored = value.value_or("");
-  ONCELOG_ASSERT(key.size() <= kBytesMax && stored.size() <= kBytesMax);
-  header_.reset(new (::operator new(sizeof(Header) + key.size() + stored.size())) Header());
+  ONCELOG_ASSERT(key.size() <= kBytesMax && value.value_or("").size() <= kBytesMax);
+  header_.reset(new (::operator new(sizeof(Header) + key.size())) Header());
   header_->key_bytes = key.size() & kBytesMax;
-  header_->value_bytes = value ? static_cast<std::int32_t>(stored.size()) : -1;
-  std::ranges::copy(stored, std::ranges::copy(key, bytes()).out);
+  std::ranges::copy(key, bytes());
+  set_value(value);
+}
+
+void TableEntry::Release::operator()(Header* header) const {
+  if (header->value_bytes > kInlineBytesMax) delete[] header->value.outside;
+  ::operator delete(header);
 }
 
 std::int64_t TableEntry::record_bytes(std::string_view key, Value value) {
@@ -37,14 +41,27 @@ std::int64_t TableEntry::record_bytes(std::string_view key, Value value) {
 
 TableEntry::Value TableEntry::value() const {
   if (header_->value_bytes < 0) return std::nullopt;
-  return std::string_view(bytes() + header_->key_bytes,
+  const bool is_outside = header_->value_bytes > kInlineBytesMax;
+  return std::string_view(is_outside ? header_->value.outside : header_->value.inside.data(),
                           static_cast<std::size_t>(header_->value_bytes));
 }
 
-bool TableEntry::overwrite(std::string_view value) {
-  if (std::ssize(value) != header_->value_bytes) return false;
-  std::ranges::copy(value, bytes() + header_->key_bytes);
-  return true;
+void TableEntry::set_value(Value value) {
+  const std::int32_t size = value ? static_cast<std::int32_t>(value->size()) : -1;
+  ValueBytes next{};
+  if (size > kInlineBytesMax) next.outside = new char[value.value_or("").size()];
+  std::ranges::copy(value.value_or(""), size > kInlineBytesMax ? next.outside : next.inside.data());
+  if (header_->value_bytes > kInlineBytesMax) delete[] header_->value.outside;
+  header_->value = next;
+  header_->value_bytes = size;
+}
+
+void TableEntry::swap_value(TableEntry& other) {
+  std::swap(header_->value, other.header_->value);
+  std::swap(header_->value_bytes, other.header_->value_bytes);
+  const bool was_uncommitted = is_uncommitted();
+  set_uncommitted(other.is_uncommitted());
+  other.set_uncommitted(was_uncommitted);
 }
 
 TableEntries::TableEntries(std::uint64_t seed) : seed_((seed + 1) * kTableHashFactor) {
@@ -74,14 +91,18 @@ void TableEntries::count(const TableEntry& entry, std::int64_t sign) {
   bytes_ += sign * TableEntry::record_bytes(entry.key(), entry.value());
 }
 
-/// Returns the slot's previous entry. Invalidates all indexes if there was none.
-TableEntry TableEntries::replace(std::size_t index, std::uint64_t hash, TableEntry entry) {
+/// Fills a free slot. Invalidates all indexes.
+void TableEntries::insert(std::size_t index, std::uint64_t hash, TableEntry entry) {
   count(entry, 1);
-  slots_[index].hash = hash;
-  TableEntry previous = std::exchange(slots_[index].entry, std::move(entry));
-  count(previous, -1);
-  if (!previous && ++used_ > slots_.size() / 4 * 3) resize(2 * slots_.size());
-  return previous;
+  slots_[index] = {hash, std::move(entry)};
+  if (++used_ > slots_.size() / 4 * 3) resize(2 * slots_.size());
+}
+
+/// The slot keeps its key, because a caller may still have a view of it from `for_each`.
+void TableEntries::swap_value(std::size_t index, TableEntry& other) {
+  count(slots_[index].entry, -1);
+  slots_[index].entry.swap_value(other);
+  count(slots_[index].entry, 1);
 }
 
 /// Moves later entries into the gap, so that a search can end at the first free slot.
@@ -117,8 +138,12 @@ void TableEntries::restore_one(const RecordView& record, std::uint64_t hash) {
   TableEntry& entry = slots_[index].entry;
   if (!record.value) {
     if (entry) remove(index);
-  } else if (!entry || !entry.overwrite(record.value_string())) {
-    replace(index, hash, TableEntry(record.key_string(), record.value_string()));
+  } else if (!entry) {
+    insert(index, hash, TableEntry(record.key_string(), record.value_string()));
+  } else {
+    count(entry, -1);
+    entry.set_value(record.value_string());
+    count(entry, 1);
   }
 }
 
@@ -149,21 +174,35 @@ std::int64_t TableEntries::change(TableEntry entry) {
   const std::string_view key = entry.key();
   const std::uint64_t hash = hash_of(key);
   entry.set_uncommitted(true);
-  TableEntry previous = replace(index_of(key, hash), hash, std::move(entry));
-  if (!previous) previous = TableEntry(key, std::nullopt);
-  const std::int64_t replaced_bytes = std::ssize(previous.value().value_or(""));
-  if (!previous.is_uncommitted()) undo_.push_back(std::move(previous));
+  const std::size_t index = index_of(key, hash);
+  if (!slots_[index].entry) {
+    undo_.emplace_back(key, std::nullopt);
+    insert(index, hash, std::move(entry));
+    return 0;
+  }
+  swap_value(index, entry);
+  const std::int64_t replaced_bytes = std::ssize(entry.value().value_or(""));
+  if (!entry.is_uncommitted()) undo_.push_back(std::move(entry));
   return replaced_bytes;
 }
 
 void TableEntries::end_transaction(bool commit) {
   for (TableEntry& committed : std::exchange(undo_, {})) {
-    const std::uint64_t hash = hash_of(committed.key());
-    const std::size_t index = index_of(committed.key(), hash);
+    const std::size_t index = index_of(committed.key(), hash_of(committed.key()));
     ONCELOG_ASSERT(slots_[index].entry && slots_[index].entry.is_uncommitted());
-    if (!commit) replace(index, hash, std::move(committed));
+    if (!commit) swap_value(index, committed);
     slots_[index].entry.set_uncommitted(false);
-    if (!slots_[index].entry.value()) remove(index);
+    if (slots_[index].entry.value()) continue;
+    committed.set_value(std::nullopt);
+    erased_.push_back(std::move(committed));
+  }
+}
+
+void TableEntries::free_slots() {
+  ONCELOG_ASSERT(undo_.empty());
+  for (const TableEntry& erased : std::exchange(erased_, {})) {
+    const std::size_t index = index_of(erased.key(), hash_of(erased.key()));
+    if (slots_[index].entry && !slots_[index].entry.value()) remove(index);
   }
   // Otherwise `for_each` would keep the cost of the table's largest size.
   const std::size_t enough = std::max(kTableSlotsMin, std::bit_ceil(2 * used_));

@@ -1,11 +1,12 @@
 // The entries of a table, and what an abort needs to undo its transaction.
 //
 // A restore of millions of keys is bound by cache misses. So this is a hash table with linear
-// probing, whose slots can be prefetched, and each entry is one allocation.
+// probing, whose slots can be prefetched, and an entry with a short value is one allocation.
 //
 // THREADS  one at a time.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -20,7 +21,7 @@
 
 namespace oncelog {
 
-/// A key, with a value or without one. Its bytes never move.
+/// A key, with a value or without one. The key's bytes never move, even if its value changes.
 class TableEntry {
  public:
   using Value = std::optional<std::string_view>;
@@ -35,21 +36,29 @@ class TableEntry {
   explicit operator bool() const { return header_ != nullptr; }
   std::string_view key() const { return {bytes(), header_->key_bytes}; }
   Value value() const;
-  /// Replaces the value in place. Returns false unless the present one has the same size.
-  bool overwrite(std::string_view value);
+  /// Copies `value`. REQUIRES: it has less than 2 GiB, and does not point into this entry.
+  void set_value(Value value);
+  /// Exchanges the values, and whether they are uncommitted.
+  void swap_value(TableEntry& other);
   /// Whether the open transaction has written it.
   bool is_uncommitted() const { return header_->is_uncommitted != 0; }
   void set_uncommitted(bool is_uncommitted) { header_->is_uncommitted = is_uncommitted ? 1 : 0; }
   void prefetch() const { __builtin_prefetch(header_.get()); }
 
  private:
-  struct Header {  // followed by the key and the value
+  static constexpr std::int32_t kInlineBytesMax = 16;
+  union ValueBytes {
+    std::array<char, kInlineBytesMax> inside;
+    char* outside;  // owned, if the value is longer
+  };
+  struct Header {  // followed by the key
     std::uint32_t key_bytes : 31;
     std::uint32_t is_uncommitted : 1;
     std::int32_t value_bytes;  // -1 without a value
+    ValueBytes value;
   };
   struct Release {
-    void operator()(Header* header) const { ::operator delete(header); }
+    void operator()(Header* header) const;
   };
   char* bytes() const { return reinterpret_cast<char*>(header_.get() + 1); }
 
@@ -79,13 +88,16 @@ class TableEntries {
   void restore(std::span<const ConsumedRecord> records);
   /// Sets or erases a key until `end_transaction`. Returns the size of the value that it replaces.
   std::int64_t change(TableEntry entry);
-  /// Keeps or undoes the changes, and frees the slots of a table that has shrunk.
+  bool has_changes() const { return !undo_.empty(); }
+  /// Keeps or undoes the changes. Moves no slot, so that a `for_each` can continue.
   void end_transaction(bool commit);
+  /// Frees the slots of erased keys, and those of a table that has shrunk. REQUIRES: no changes.
+  void free_slots();
 
  private:
   struct Slot {
     std::uint64_t hash = 0;
-    TableEntry entry;  // without a value only if the open transaction has erased the key
+    TableEntry entry;  // without a value from its erasure until `free_slots`
   };
   using Slots = std::vector<Slot, HugePageAllocator<Slot>>;
 
@@ -94,7 +106,8 @@ class TableEntries {
   std::size_t next_of(std::size_t index) const { return (index + 1) & (slots_.size() - 1); }
   std::size_t index_of(std::string_view key, std::uint64_t hash) const;
   void count(const TableEntry& entry, std::int64_t sign);
-  TableEntry replace(std::size_t index, std::uint64_t hash, TableEntry entry);
+  void insert(std::size_t index, std::uint64_t hash, TableEntry entry);
+  void swap_value(std::size_t index, TableEntry& other);
   void remove(std::size_t index);
   void restore_one(const RecordView& record, std::uint64_t hash);
   void resize(std::size_t count);
@@ -103,7 +116,8 @@ class TableEntries {
   Slots slots_;  // a power of two; at most three quarters are used
   int shift_ = 0;
   std::size_t used_ = 0;
-  std::vector<TableEntry> undo_;  // the committed entry of each changed key
+  std::vector<TableEntry> undo_;    // the committed entry of each changed key
+  std::vector<TableEntry> erased_;  // the keys that `free_slots` is to check
   std::int64_t keys_ = 0;
   std::int64_t bytes_ = 0;
 };

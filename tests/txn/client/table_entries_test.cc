@@ -8,6 +8,8 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include "tests/txn/client/table_fixture.h"
+
 namespace oncelog::testing::table_entries_test {
 namespace {
 
@@ -36,12 +38,13 @@ TEST(TableEntries, AgreeWithAMapWhileTheyGrowAndShrink) {
     for (int change = 0; change < 200; ++change) {
       const std::string key = std::to_string(random() % 1000);
       const bool puts = grows && random() % 4 != 0;
-      puts ? void(next[key] = std::string(random() % 3, 'v')) : void(next.erase(key));
+      puts ? void(next[key] = std::string(random() % 3 * 15, 'v')) : void(next.erase(key));
       entries.change(TableEntry(key, puts ? TableEntry::Value(next[key]) : std::nullopt));
     }
     expect_equal(entries, next);
     const bool commits = random() % 4 != 0;
     entries.end_transaction(commits);
+    if (random() % 2 == 0) entries.free_slots();
     if (commits) committed = next;
     ASSERT_NO_FATAL_FAILURE(expect_equal(entries, committed));
   }
@@ -54,7 +57,7 @@ TEST(TableEntries, RestoreTheLastRecordOfEachKey) {
   Map expected;
   for (auto& [key, value] : texts) {
     key = std::to_string(random() % 3000);
-    value = std::to_string(random() % 200);
+    value = std::to_string(random() % 200) + std::string(random() % 2 * 14, 'v');
     RecordView& record = records.emplace_back().record;
     record.key = std::as_bytes(std::span(key));
     if (random() % 3 != 0) record.value = std::as_bytes(std::span(value));
@@ -73,6 +76,40 @@ TEST(TableEntries, KeepOnlyTheCommittedValueOfAKeyThatChangesOften) {
   for (int i = 0; i < 200; ++i)
     entries.change(TableEntry("k", i % 3 == 0 ? std::nullopt : TableEntry::Value(value)));
   EXPECT_LT(heap_bytes(), before + 3 * value.size());
+}
+
+using TableScan = TableFixture;
+
+TEST_F(TableScan, ContinuesAfterItsVisitorHasCommittedErasures) {
+  ASSERT_OK(write(0, 1000));
+  ASSERT_OK(producer_->begin());
+  for (int key = 100; key < 1000; ++key)
+    ASSERT_OK(table_->erase(std::to_string(key)));
+  Map visited;
+
+  ASSERT_OK(table_->for_each([&](auto key, auto value) {
+    return visited.emplace(key, value).second && producer_->commit().ok() &&
+           producer_->begin().ok();
+  }));
+
+  EXPECT_EQ(visited.size(), 100U);
+}
+
+TEST_F(TableScan, ReturnsKeysThatOutliveTheirValues) {
+  ASSERT_OK(write(0, 10));
+  const auto addresses = [this] {
+    std::map<std::string, const void*> found;
+    EXPECT_OK(
+        table_->for_each([&](auto key, auto) { return found.emplace(key, key.data()).second; }));
+    return found;
+  };
+  const auto before = addresses();
+
+  ASSERT_OK(write(0, 1000, 40));
+
+  const auto after = addresses();
+  for (const auto& [key, address] : before)
+    EXPECT_EQ(after.at(key), address) << key;
 }
 
 }  // namespace

@@ -61,7 +61,8 @@ class Table {
   Status put(std::string_view key, std::string_view value);
   /// The key need not exist. Errors: those of Producer::send.
   Status erase(std::string_view key);
-  /// Visits the entries in no particular order.
+  /// Visits the entries in no particular order. A key is valid until it is erased, or an abort
+  /// removes it, and a value as for `get`. `visit` may commit.
   /// Errors:
   /// - kInvalidArgument: `visit` changed the table, and returned true.
   Status for_each(const Visitor& visit) const;
