@@ -50,13 +50,14 @@ class ConcurrentFlush : public Replication {
 TEST_F(ConcurrentFlush, ABatchDoesNotOvertakeOneThatCameBeforeItsPartition) {
   const auto send_sequence = [this](Sequence sequence) {
     Buffer batch = batch_of({"a"}, {.producer = {7, 0}, .base_sequence = sequence});
+    ProduceRequest request = produce_to("new", 0, batch);
+    request.timeout_ms = 10'000;
     outcome_.reset();
-    client_->send<ProduceResponse>({1, kProduce, 12}, produce_to("new", 0, batch),
-                                   [this](const std::optional<ProduceResponse>& response) {
-                                     outcome_ = response
-                                                    ? response->topics.at(0).partitions.at(0).error
-                                                    : KafkaError::kNetworkException;
-                                   });
+    client_->send<ProduceResponse>(
+        {1, kProduce, 12}, request, [this](const std::optional<ProduceResponse>& response) {
+          outcome_ = response ? response->topics.at(0).partitions.at(0).error
+                              : KafkaError::kNetworkException;
+        });
     EXPECT_TRUE(cluster_.run_until([this] { return outcome_.has_value(); }));
     return outcome_;
   };
