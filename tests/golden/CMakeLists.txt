@@ -1,4 +1,5 @@
 oncelog_add_tests(oncelog_golden_tests unit
+  changelog_test.cc
   golden_data_test.cc
   internal_logs_test.cc
   open_test.cc
