@@ -38,6 +38,7 @@ set(sources
   tiering_recovery.cc
   tiering_switches.cc
   tiering_watch.cc
-  transactional_client.cc)
+  transactional_client.cc
+  vault.cc)
 target_sources(oncelog_torture PRIVATE ${sources})
 target_link_libraries(oncelog_torture PUBLIC oncelog_broker)
