@@ -21,6 +21,12 @@ bool is_original_batch_at(Offset offset, const BatchHeader& header) {
 
 }  // namespace
 
+Offset compared_end(const RemoteManifest& copy, const RemoteManifest& manifest) {
+  const bool is_replaced = !copy.segments.empty() && manifest.serial > copy.serial &&
+                           manifest.end <= copy.end && manifest.last_batch != copy.last_batch;
+  return is_replaced ? std::min(copy.end, manifest.start) : copy.end;
+}
+
 std::set<Offset> shared_epoch_probes(const LeaderEpochCache& epochs, Offset first, Offset log_end,
                                      const RemoteManifest& manifest) {
   std::set<Offset> probes;
@@ -33,6 +39,28 @@ std::set<Offset> shared_epoch_probes(const LeaderEpochCache& epochs, Offset firs
       probes.insert(last);
   }
   return probes;
+}
+
+/// Logs that have the same epoch at an offset also have the same earlier epochs, so the last common
+/// offset and the last committed one are enough.
+Offset find_other_epoch(const LeaderEpochCache& epochs, Offset first, Offset committed_end,
+                        Offset log_end, const RemoteManifest& manifest) {
+  const LeaderEpochCache uploaded = merge_epochs(manifest, {});
+  const Offset common_end = std::min(log_end, manifest.end);
+  for (const Offset end : {std::min(committed_end, common_end), common_end}) {
+    const Offset offset = end - 1;
+    const LeaderEpoch own = epochs.epoch_at(offset).value_or(kNoLeaderEpoch);
+    if (offset < first || own < 0) continue;
+    // If the bucket has deleted the offset, its later epochs are only an upper bound.
+    const LeaderEpoch other =
+        manifest.segments.empty()
+            ? manifest.writer_epoch
+            : uploaded.epoch_at(std::max(offset, manifest.start)).value_or(kNoLeaderEpoch);
+    if (other < 0) continue;
+    if (own > other || (own < other && offset >= manifest.start && offset < committed_end))
+      return offset;
+  }
+  return kNoOffset;
 }
 
 /// The leader epoch is not compared, because no checksum covers it.

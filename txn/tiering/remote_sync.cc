@@ -40,16 +40,24 @@ bool is_contradiction(const Agreement& agreement) {
          agreement.kind == Agreement::Kind::kLogDiffers;
 }
 
-Error with_adoption_hint(const TierState& state, Error error) {
+Error with_choice_of_history(const TierState& state, Error error) {
   if (state.is_replica() && !state.needs_restart) {
     error.message +=
-        "; if this outlasts a rolling restart, `oncelog remote adopt` on the stopped replicas "
-        "serves the bucket's records and sets theirs aside";
+        "; the replicas' records are served, and none is uploaded. To serve the bucket's instead, "
+        "run `oncelog remote adopt` on the stopped replicas. To keep the replicas', export the "
+        "bucket's and replace its manifest, as \"A log has diverged\" in the manual describes";
   }
   return error;
 }
 
-/// Whether an untiered log may lack uploaded records, as a backup or a new replica can.
+/// Rule B: a copy of committed records is deleted only after another copy has been seen.
+///
+/// After an unclean election or the loss of disks, the bucket can have the only copy of records
+/// that the switch was to keep, at offsets that were assigned again. Finding no contradiction is
+/// not proof, because a log that starts past the bucket's end has no batch that could show one.
+/// So a leader needs the last uploaded batch, which implies the same earlier records. It needs no
+/// proof only if all uploaded records were below its start when it turned tiered storage off. Its
+/// emptied copy has that start.
 Result<bool> may_lack_uploads(const SyncStep& step) {
   const TierState& state = step.state();
   const RemoteManifest& manifest = step.stored().manifest;
@@ -59,11 +67,20 @@ Result<bool> may_lack_uploads(const SyncStep& step) {
                          (!manifest.segments.empty() && manifest.end > state.local.written_end));
   }
   if (!state.leader_epoch || manifest.segments.empty()) return false;
-  // After an unclean election or the loss of disks, the bucket can have the only copy of records
-  // that the switch was to keep. That includes a bucket that a leader has given up.
-  ONCELOG_TRY_ASSIGN(const Agreement agreement,
-                     compare_with_manifest(step.core(), state, step.stored(), step.bucket()));
-  return is_contradiction(agreement);
+  if (manifest.end <= std::min(state.copy->start, state.local.local_start.offset)) return false;
+  const Offset last = manifest.last_batch.last_offset;
+  if (last < state.local.local_start.offset || last >= state.local.written_end) return true;
+  ONCELOG_TRY_ASSIGN(const RemoteManifest::LastBatch own, read_last_batch(step.core(), last));
+  return own != manifest.last_batch;
+}
+
+std::string describe_kept_objects(const SyncStep& step) {
+  const std::string url = step.bucket().url_of(kManifestObject);
+  return "tiered storage is off, but the objects are kept, because " +
+         (step.state().is_sole ? "another log has written " + url
+                               : "the log lacks the last batch that " + url + " lists") +
+         "; they may be the only copy of records before offset " +
+         std::to_string(step.stored().manifest.end);
 }
 
 }  // namespace
@@ -115,22 +132,27 @@ Result<bool> RemoteSync::sync() {
   if (!state_.is_tiered) return delete_after_disabling();
   ONCELOG_TRY(step_.read_manifest());
   if (state_.leader_epoch) ONCELOG_TRY(stale_.reconcile(*state_.leader_epoch));
-  if (state_.leader_epoch) ONCELOG_TRY(step_.check_not_fenced(*state_.leader_epoch));
+  const Status owns = state_.leader_epoch ? step_.check_not_fenced(*state_.leader_epoch) : Status();
+  if (!state_.is_replica()) ONCELOG_TRY(owns);
   if (state_.is_sole) ONCELOG_TRY(pass_lost_offsets());
   ONCELOG_TRY_ASSIGN(Agreement agreement,
                      compare_with_manifest(core_, state_, stored_, step_.bucket()));
   // A follower may be behind the bucket, or ahead of it.
   const bool is_behind = !state_.leader_epoch && agreement.kind == Agreement::Kind::kLogIsShort;
-  ONCELOG_TRY(update_history(step_, agreement));
+  ONCELOG_TRY_ASSIGN(const bool is_forked, find_fork(step_, agreement));
+  // The epochs of another history say nothing about who leads this one.
+  if (!is_forked) ONCELOG_TRY(owns);
+  ONCELOG_TRY(update_history(step_, agreement, is_forked));
   if (is_behind) {
     if (agreement.kind != Agreement::Kind::kLogDiffers) ONCELOG_TRY(take_prefix());
     return false;
   }
   if (!state_.leader_epoch && agreement.kind == Agreement::Kind::kManifestIsShort) return false;
-  if (is_contradiction(agreement)) return with_adoption_hint(state_, step_.diverged(agreement));
+  if (is_contradiction(agreement)) return with_choice_of_history(state_, step_.diverged(agreement));
   if (agreement.kind != Agreement::Kind::kAgrees) return step_.diverged(agreement);
   if (Status applies = check_start_applies(state_, stored_.manifest, step_.bucket()); !applies.ok())
-    return with_adoption_hint(state_, std::move(applies).error());
+    return with_choice_of_history(state_, std::move(applies).error());
+  ONCELOG_TRY(owns);
   if (would_delete_uncompared(step_)) {
     if (!state_.leader_epoch) return false;  // a follower gets the start from its leader
     ONCELOG_TRY(stale_.keep_deleted_records());
@@ -284,12 +306,7 @@ Result<bool> RemoteSync::delete_after_disabling() {
     ONCELOG_TRY(step_.read_manifest());
   ONCELOG_TRY_ASSIGN(const bool may_be_stale, may_lack_uploads(step_));
   if (may_be_stale) {
-    core_.notify(
-        StoreEvent::Kind::kWarning,
-        "tiered storage is off, but the objects are kept, because another log has written " +
-            step_.bucket().url_of(kManifestObject) +
-            "; they may be the only copy of records before offset " +
-            std::to_string(stored_.manifest.end));
+    core_.notify(StoreEvent::Kind::kWarning, describe_kept_objects(step_));
   } else if (!stored_.version.empty()) {
     // A log without replicas also marks an empty manifest, which it may take back later.
     const bool marks = state_.is_sole && state_.leader_epoch >= stored_.manifest.writer_epoch &&
@@ -321,7 +338,8 @@ Status RemoteSync::take_prefix() {
   ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> prefix,
                      find_confirmed_prefix(core_, state_, step_.bucket(), stored_.manifest));
   // Without further segments, the manifest can still end the hold on those of the copy.
-  if (!prefix && hold_of(*state_.copy) != Hold::kNone && !state_.copy->segments.empty())
+  if (!prefix && hold_of(*state_.copy) != Hold::kNone && !state_.copy->segments.empty() &&
+      state_.copy->end <= state_.local.high_watermark)
     prefix = *state_.copy;
   return prefix ? step_.take(*prefix, prefix->start) : Status();
 }

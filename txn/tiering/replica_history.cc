@@ -1,16 +1,21 @@
-// A replica that returns from a snapshot during an outage of the bucket can grow past the bucket's
-// end, so its length does not show that it is stale. Until it first agrees with the bucket, two
-// findings therefore make it unconfirmed, as a backup is:
+// Rule A: in a cluster, only an operator replaces a leader's committed records that differ from the
+// bucket's. See docs/internals/tiered-storage.md#the-two-rules.
 //
-// - another batch in the same leader epoch;
-// - another committed batch at the manifest's end. An uncommitted one is harmless, because its
-//   leader has it truncated.
+// A replica cannot know which of two histories is wanted. Its own may come from a snapshot that
+// started during an outage, and the bucket's from a clone, or from before a leader gave it up. Both
+// can have acknowledged records. So a replica that finds a fork does not wait for the bucket,
+// whatever its length. Only `adopt_bucket_history` makes it do that.
+//
+// The high watermark alone does not say which records are committed, because a follower's lags and
+// a crash can lower it. So a differing record counts unless it is both above the high watermark and
+// of an earlier leader epoch than the bucket's. That is the tail of a replaced leader, which
+// replication would truncate too.
 #include "txn/tiering/replica_history.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
-#include "txn/log/remote/switch_record.h"
 #include "txn/tiering/history_probes.h"
 #include "txn/tiering/same_history.h"
 
@@ -42,28 +47,42 @@ Result<bool> differs_at_offset(const SyncStep& step, Offset offset) {
   return differs;
 }
 
-/// The log may be newer than the bucket if it was truncated after it had seen this manifest, or if
-/// a leader has given the bucket up during a switch; see `ManifestCopy::awaits_bucket`.
-bool may_be_newer_than_bucket(const TierState& state, const RemoteManifest& manifest) {
-  if (manifest.serial <= state.copy->serial) return true;
-  return (is_switch_record(manifest) || hold_of(*state.copy) != Hold::kNone) &&
-         state.epochs.epoch_at(state.local.written_end - 1) > manifest.last_batch.leader_epoch;
+/// The offsets whose batches are compared. Each can download one block.
+std::set<Offset> batch_probes(const SyncStep& step, const Agreement& agreement) {
+  const TierState& state = step.state();
+  const RemoteManifest& manifest = step.stored().manifest;
+  const bool has_other_end = agreement.kind == Agreement::Kind::kLogDiffers && !state.needs_restart;
+  if (!has_other_end && !is_unproven_replica(step)) return {};
+  std::set<Offset> probes =
+      shared_epoch_probes(state.epochs, std::max(state.copy->end, state.local.local_start.offset),
+                          state.local.written_end, manifest);
+  if (has_other_end && manifest.end <= state.local.high_watermark)
+    probes.insert(manifest.last_batch.last_offset);
+  return probes;
 }
 
 }  // namespace
 
 Result<bool> find_fork(SyncStep& step, Agreement& agreement) {
-  if (!is_unproven_replica(step) || agreement.kind == Agreement::Kind::kManifestIsOld) return false;
   const TierState& state = step.state();
-  const Offset first = std::max(state.copy->end, state.local.local_start.offset);
-  for (const Offset offset :
-       shared_epoch_probes(state.epochs, first, state.local.written_end, step.stored().manifest)) {
-    ONCELOG_TRY_ASSIGN(const bool differs, differs_at_offset(step, offset));
-    if (!differs) continue;
-    agreement = {
-        Agreement::Kind::kLogDiffers,
-        "the uploaded batch of offset " + std::to_string(offset) + " differs from the log's"};
+  const RemoteManifest& manifest = step.stored().manifest;
+  if (!state.is_replica() || agreement.kind == Agreement::Kind::kManifestIsOld) return false;
+  const auto found_at = [&agreement](Offset offset) {
+    agreement = {Agreement::Kind::kLogDiffers,
+                 "the bucket's history differs from the log's at offset " + std::to_string(offset)};
     return true;
+  };
+  // A log that has the last uploaded batch also has its leader epochs.
+  const bool agrees = agreement.kind == Agreement::Kind::kAgrees;
+  if (!agrees || manifest.segments.empty()) {
+    const Offset offset =
+        find_other_epoch(state.epochs, std::max(state.copy->start, state.local.local_start.offset),
+                         state.local.high_watermark, state.local.written_end, manifest);
+    if (offset != kNoOffset) return agrees || found_at(offset);
+  }
+  for (const Offset offset : batch_probes(step, agreement)) {
+    ONCELOG_TRY_ASSIGN(const bool differs, differs_at_offset(step, offset));
+    if (differs) return found_at(offset);
   }
   return false;
 }
@@ -75,35 +94,27 @@ bool would_delete_uncompared(const SyncStep& step) {
          manifest.start > std::max(state.copy->end, state.local.local_start.offset);
 }
 
-Status update_history(SyncStep& step, Agreement& agreement) {
+Status update_history(SyncStep& step, const Agreement& agreement, bool is_forked) {
   const TierState& state = step.state();
-  const RemoteManifest& manifest = step.stored().manifest;
   ManifestCopy& copy = step.core().manifest_copy();
   const bool is_unproven = is_unproven_replica(step);
-  ONCELOG_TRY_ASSIGN(const bool is_forked, find_fork(step, agreement));
-  bool differs = is_forked;
-  if (is_unproven && !is_forked && agreement.kind == Agreement::Kind::kLogDiffers &&
-      !state.needs_restart && manifest.end <= state.local.high_watermark) {
-    ONCELOG_TRY_ASSIGN(differs, differs_at_offset(step, manifest.last_batch.last_offset));
-  }
-  const bool is_stale =
-      differs && !copy.is_unconfirmed() && !may_be_newer_than_bucket(state, manifest);
+  if (is_forked) copy.require_position_of({});
   BucketHistory history = copy.sync()->history;
-  if (agreement.kind == Agreement::Kind::kAgrees && !would_delete_uncompared(step) &&
-      check_start_applies(state, manifest, step.bucket()).ok()) {
+  if (is_forked) {
+    history = is_unproven ? BucketHistory::kForked : BucketHistory::kChanged;
+  } else if (agreement.kind == Agreement::Kind::kAgrees && !would_delete_uncompared(step) &&
+             check_start_applies(state, step.stored().manifest, step.bucket()).ok()) {
     history = BucketHistory::kSame;
-  } else if (is_unproven) {
-    history = is_forked ? BucketHistory::kForked : BucketHistory::kUnknown;
+  } else if (is_unproven || (!state.leader_epoch && history == BucketHistory::kChanged)) {
+    history = BucketHistory::kUnknown;
   } else if (state.leader_epoch && history == BucketHistory::kSame) {
     history = BucketHistory::kChanged;
   }
-  if (!is_stale && history == copy.sync()->history) return {};
+  if (history == copy.sync()->history) return {};
   // A truncation cancels the step, so the result still describes the log.
   return step.on_shard([&](const Done& done) {
     copy.sync()->history = history;
-    if (!is_stale) return done({});
-    copy.set_standing(BucketStanding::kUnconfirmed);
-    copy.save_standing(done);
+    done({});
   });
 }
 

@@ -1,4 +1,4 @@
-// Maintains a log's `BucketHistory`, and makes a replica that contradicts its bucket wait for it.
+// Compares a replica's records with its bucket's, and maintains its `BucketHistory`.
 //
 // THREADS  as SyncStep. Each function REQUIRES that the step has read the manifest.
 #pragma once
@@ -7,15 +7,16 @@
 
 namespace oncelog {
 
-/// Whether a replica that has not yet agreed with its bucket has another batch in the same leader
-/// epoch. If so, `agreement` becomes kLogDiffers.
+/// Whether a replica has a record that may be committed, and the bucket another one at its offset.
+/// If a batch shows that, `agreement` becomes kLogDiffers.
 Result<bool> find_fork(SyncStep& step, Agreement& agreement);
 
-/// Whether the start of a manifest without segments would delete records of such a replica that
-/// were never compared. They may be a fork, and no batch is left to show that.
+/// Whether the start of a manifest without segments would delete records that were never compared,
+/// of a replica that has not yet agreed with its bucket. They may be a fork, and no batch is left
+/// to show that.
 bool would_delete_uncompared(const SyncStep& step);
 
-/// Calls `find_fork`, and records the result of the comparison.
-Status update_history(SyncStep& step, Agreement& agreement);
+/// Records the result of the comparison. `is_forked` is that of `find_fork`.
+Status update_history(SyncStep& step, const Agreement& agreement, bool is_forked);
 
 }  // namespace oncelog

@@ -10,6 +10,7 @@
 
 #include "storage/base/xxh3.h"
 #include "txn/log/remote/manifest.h"
+#include "txn/tiering/history_probes.h"
 #include "txn/tiering/object_listing.h"
 
 namespace oncelog {
@@ -110,6 +111,19 @@ std::string LocalOnlyRecords::describe() const {
   return offsets + " have expired or were deleted in the bucket";
 }
 
+Result<LocalOnlyRecords> find_records_without_objects(const TierState& state,
+                                                      const RemoteManifest& manifest,
+                                                      const Bucket& bucket) {
+  const Offset start = std::max(state.copy->start, state.local.local_start.offset);
+  const Offset end = state.local.written_end;
+  if (std::max(start, manifest.start) >= end) return LocalOnlyRecords();
+  ONCELOG_TRY_ASSIGN(const ObjectListing listing, ObjectListing::read(bucket, manifest, start));
+  const RemoteSegment* const incomplete = listing.first_incomplete(manifest, start);
+  if (incomplete == nullptr) return LocalOnlyRecords();
+  return LocalOnlyRecords{std::max(start, incomplete->base_offset), end,
+                          LocalOnlyRecords::Cause::kUnreadable};
+}
+
 Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierState& state,
                                                  const RemoteManifest& manifest,
                                                  const Bucket& bucket, bool is_replaced) {
@@ -124,11 +138,11 @@ Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierS
   const auto add_from = [&](Offset first, Cause cause) {
     found = {found.first < found.end ? std::min(found.first, first) : first, end, cause};
   };
-  ONCELOG_TRY_ASSIGN(const ObjectListing listing, ObjectListing::read(bucket, manifest, start));
-  const RemoteSegment* const incomplete = listing.first_incomplete(manifest, start);
-  if (incomplete != nullptr && incomplete->base_offset < end)
-    add_from(std::max(start, incomplete->base_offset), Cause::kUnreadable);
-  const Offset first = std::max(first_uncompared(state), manifest.start);
+  ONCELOG_TRY_ASSIGN(const LocalOnlyRecords unlisted,
+                     find_records_without_objects(state, manifest, bucket));
+  if (unlisted.first < unlisted.end) add_from(unlisted.first, unlisted.cause);
+  const Offset first = std::max(
+      {compared_end(*state.copy, manifest), state.local.local_start.offset, manifest.start});
   const Result<bool> is_same = has_same_batches(log, manifest, bucket, first, end);
   constexpr std::array kLasting{ErrorCode::kRemoteCorrupt, ErrorCode::kDamaged,
                                 ErrorCode::kOffsetGap};

@@ -31,6 +31,11 @@ struct LocalOnlyRecords {
   std::string describe() const;
 };
 
+/// The local records from the first one whose objects a listing does not show complete. Blocks.
+Result<LocalOnlyRecords> find_records_without_objects(const TierState& state,
+                                                      const RemoteManifest& manifest,
+                                                      const Bucket& bucket);
+
 /// Finds the records that the log would lose by taking the manifest's start, or, if it
 /// `is_replaced`, by restarting at its end. Blocks. REQUIRES: a replaced log accepts no appends.
 Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierState& state,

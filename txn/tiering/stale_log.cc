@@ -36,8 +36,8 @@
 // both, unless the bucket has merely deleted them from the same history.
 //
 // `restart` is the caller's explicit choice of the bucket, in any state. It fails for
-// kManifestIsShort and kManifestIsOld. A follower discards the records that the bucket lacks,
-// unless it is forked (replica_history.h). Any other log sets them aside.
+// kManifestIsShort and kManifestIsOld. A follower that is not forked (replica_history.h) discards
+// its expired and uncommitted records. All other records that the bucket lacks are set aside.
 #include "txn/tiering/stale_log.h"
 
 #include <algorithm>
@@ -186,8 +186,10 @@ Status StaleLog::compare() {
     ONCELOG_TRY_ASSIGN(Agreement agreement,
                        compare_with_manifest(core_, state_, stored_, step_.bucket()));
     // A full comparison downloads blocks, for which only a suspect delays the startup.
-    if (agreement.kind == Agreement::Kind::kLogDiffers || needs_confirmation(state_.standing))
-      return update_history(step_, agreement);
+    if (agreement.kind != Agreement::Kind::kAgrees || needs_confirmation(state_.standing)) {
+      ONCELOG_TRY_ASSIGN(const bool is_forked, find_fork(step_, agreement));
+      return update_history(step_, agreement, is_forked);
+    }
   }
   if (!state_.is_sole) return {};
   const LeaderEpoch epoch = state_.leader_epoch.value_or(kNoLeaderEpoch);
@@ -251,11 +253,16 @@ Status StaleLog::forget_unproven_start() {
 /// are found by comparing batches. Their segments are hard-linked or copied. A contradicted log
 /// keeps different records until it is reopened, so that two running writers do not displace each
 /// other's.
+///
+/// Rule B: a copy of committed records is deleted only after another copy has been seen. So even a
+/// follower lists the objects, because it may have the last copy of one that the bucket has lost.
 Status StaleLog::set_records_aside(bool is_replaced, LocalOnly fate) {
   using Cause = LocalOnlyRecords::Cause;
   ONCELOG_TRY_ASSIGN(
       const LocalOnlyRecords records,
-      find_local_only_records(core_, state_, stored_.manifest, step_.bucket(), is_replaced));
+      fate == LocalOnly::kDiscarded
+          ? find_records_without_objects(state_, stored_.manifest, step_.bucket())
+          : find_local_only_records(core_, state_, stored_.manifest, step_.bucket(), is_replaced));
   if (records.first >= records.end) return {};
   if (fate == LocalOnly::kRefused && records.cause != Cause::kDeleted) {
     return step_.diverged(
@@ -305,7 +312,8 @@ Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
   }
   // Set the records aside only after the bucket was read above. Otherwise each attempt during an
   // outage would leave another `-stray` directory.
-  if (fate != LocalOnly::kDiscarded) ONCELOG_TRY(set_records_aside(is_replaced, fate));
+  if (is_replaced || fate != LocalOnly::kDiscarded)
+    ONCELOG_TRY(set_records_aside(is_replaced, fate));
   if (is_replaced) {
     const auto truncate = [this](const TruncationTarget& to) {
       return step_.on_shard([&](const Done& done) { core_.truncate(to, done, step_.stop()); });

@@ -1,7 +1,8 @@
 // Decides whether a log that may lack uploaded records accepts appends, and lets it continue the
 // bucket's history.
 //
-// INVARIANTS  Only a follower discards records that the bucket lacks. Other logs set them aside.
+// INVARIANTS  Records that the bucket lacks are set aside, except a follower's that have expired or
+// are not committed.
 // THREADS  as SyncStep.
 #pragma once
 
@@ -29,7 +30,7 @@ class StaleLog {
  private:
   /// The fate of local records that the bucket lacks.
   enum class LocalOnly : std::uint8_t {
-    kDiscarded,  ///< a follower's leader has decided
+    kDiscarded,  ///< a follower's leader has decided; only those of lost objects are set aside
     kSetAside,
     kRefused,  ///< unless they were deleted; two running writers would displace each other's
                ///< records

@@ -57,14 +57,17 @@ Result<RemoteManifest> read_adoptable_manifest(const Bucket& bucket, const Remot
 Result<bool> differs_from_offset(Offset first, const PartitionInspector& log, const Bucket& bucket,
                                  const RemoteManifest& manifest) {
   const Offset last = std::min(log.offsets().log_end, manifest.end) - 1;
-  if (last < first) return false;
+  const PartitionOffsets& offsets = log.offsets();
+  if (last < offsets.log_start) return false;
   LeaderEpochCache epochs;
   for (const LeaderEpochInfo& entry : log.leader_epochs())
     epochs.assign(entry.epoch, entry.start_offset);
+  if (find_other_epoch(epochs, offsets.log_start, offsets.log_end, offsets.log_end, manifest) >= 0)
+    return true;
   // If the bucket has deleted these offsets, only an earlier epoch suggests that the log is behind.
   if (last < manifest.start) {
-    return manifest.segments.empty() ? epochs.epoch_at(last) >= manifest.writer_epoch
-                                     : epochs.epoch_at(last) > manifest.last_batch.leader_epoch;
+    return last >= first && manifest.segments.empty() &&
+           epochs.epoch_at(last) >= manifest.writer_epoch;
   }
   std::set<Offset> probes = shared_epoch_probes(epochs, first, log.offsets().log_end, manifest);
   probes.insert(last);
@@ -92,7 +95,7 @@ Result<std::optional<BucketContradiction>> find_bucket_contradiction(FileSystem&
   const PartitionOffsets& offsets = log.offsets();
   ONCELOG_TRY_ASSIGN(const RemoteManifest manifest,
                      read_adoptable_manifest(objects, copy, offsets.log_start));
-  const Offset first = std::max(copy.end, offsets.log_start);
+  const Offset first = std::max(compared_end(copy, manifest), offsets.log_start);
   ONCELOG_TRY_ASSIGN(const bool differs, differs_from_offset(first, log, objects, manifest));
   if (!differs) return std::optional<BucketContradiction>();
   LeaderEpoch own_epoch = std::max(copy.writer_epoch, 0);

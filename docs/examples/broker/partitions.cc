@@ -1,4 +1,6 @@
 // Starts a broker, and applies the controller's decisions to its partitions.
+#include <oncelog/bucket_history.h>
+
 #include "broker.h"
 
 namespace example {
@@ -23,6 +25,18 @@ Status open_replicas(oncelog::Store& store, const std::map<std::string, TopicCon
 void stop_coordinating(const Broker& broker, const TopicPartition& name) {
   if (name.topic == kOffsetsTopic) broker.offsets->unload(name.partition);
   if (name.topic == kTransactionsTopic) broker.coordinator->unload(name.partition);
+}
+
+/// Only an operator may replace committed records that differ from the bucket's.
+Result<bool> differs_from_bucket(const Broker& broker, Log& log) {
+  using oncelog::BucketHistory;
+  ONCELOG_TRY(log.resign_leadership());
+  Status synced = log.sync_remote();
+  if (!synced.ok() && synced.error().code == oncelog::ErrorCode::kRemoteUnavailable)
+    return std::move(synced).error();
+  const BucketHistory history = bucket_history(*broker.store, log.name());
+  return (history == BucketHistory::kForked || history == BucketHistory::kChanged) &&
+         !log.remote_state().awaits_bucket;
 }
 
 }  // namespace
@@ -68,8 +82,12 @@ Status become_leader(const Broker& broker, Log& log, LeaderEpoch epoch, bool may
                      const Done& ready) {
   ONCELOG_TRY(log.integrity());  // followers would truncate what a damaged leader has lost
   const oncelog::RemoteState remote = log.remote_state();
-  const bool needs_bucket =
+  bool needs_bucket =
       remote.manifest && (may_lack_records || remote.needs_restart || remote.awaits_bucket);
+  if (needs_bucket) {
+    ONCELOG_TRY_ASSIGN(const bool has_diverged, differs_from_bucket(broker, log));
+    needs_bucket = !has_diverged;
+  }
   ONCELOG_TRY(needs_bucket ? log.restart_from_remote(epoch) : log.assign_leader_epoch(epoch));
 
   const oncelog::LedPartition led{log.name().partition, kInternalPartitions, epoch};

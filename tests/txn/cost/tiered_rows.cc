@@ -156,6 +156,21 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(log->restart_from_remote(2));
             },
             {10, 10, 20, 10}},
+    CostRow{"RestartALaggingFollower",
+            {1, 1, 1, 1},
+            {3, 3, 9, 6},
+            {17, 17, 17, 17},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+              const Offset uploaded_end = w.log().offsets().remote_end;
+              ASSERT_OK(w.log().resign_leadership());
+              ASSERT_OK(w.log().truncate(uploaded_end / 2));
+              w.restart_count();
+              ASSERT_OK(w.log().restart_from_remote());
+              EXPECT_EQ(w.log().offsets().local_start, uploaded_end);
+            },
+            {9, 9, 19, 9}},
     CostRow{"SetRecordsAside",
             {700, 6300, 700, 700},
             {700, 6300, 700, 700},

@@ -86,8 +86,8 @@ class TieringRecovery {
     return finish_switch(kept_start, is_bucket_lost);
   }
 
-  /// The untiered partition continues, while the bucket has the records that were given up. Its
-  /// start may pass the bucket's end, and tiering may be turned on again.
+  /// The untiered partition continues, while the bucket has the records that were given up. Then
+  /// its start passes the bucket's end, or tiering is turned on again.
   bool outlive_bucket() {
     if (only_in_bucket_.empty()) return true;
     if (!vault_.append(run_.between(0, 8))) return false;
@@ -102,13 +102,13 @@ class TieringRecovery {
     for (const NodeId node : replicas_) {
       if (!vault_.pass_time(1000) || (run_.random().percent(80) && !elect(node))) return false;
     }
-    if (!deletes || run_.random().percent(50)) {
-      count("tiering_on_with_kept_objects");
-      run_.controller().configure_topic(name_.topic, "remote.storage.enable", "true");
-      if (!deletes) return stay_diverged() && choose_history();
+    if (deletes) {
+      vault_.require_copies(only_in_bucket_);
+      return vault_.pass_time(3000);
     }
-    vault_.require_copies(only_in_bucket_);
-    return vault_.pass_time(3000);
+    count("tiering_on_with_kept_objects");
+    run_.controller().configure_topic(name_.topic, "remote.storage.enable", "true");
+    return stay_diverged() && choose_history();
   }
 
   /// The bucket is lost before or during the switch.
@@ -267,12 +267,10 @@ class TieringRecovery {
           return are_objects_kept_ || std::ranges::none_of(bucket_.keys(), is_segment);
         }))
       return false;
-    const bool can_prove = only_in_bucket_.empty() &&
-                           vault_.leading_log()->offsets().local_start < vault_.uploaded_end();
-    return run_.check(Invariant::kTieringStuck, !(are_objects_kept_ && can_prove), [&] {
-      return text("{} keeps its objects, although it has the last uploaded batch",
-                  to_string(name_));
-    });
+    return run_.check(
+        Invariant::kTieringStuck, !are_objects_kept_ || !only_in_bucket_.empty(), [&] {
+          return text("{} keeps its objects, although no upload was given up", to_string(name_));
+        });
   }
 
   bool elect(NodeId node) {

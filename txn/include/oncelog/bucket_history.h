@@ -1,5 +1,11 @@
 // Replicas that have other records than their bucket at the same offsets, as when a cluster has
 // returned from snapshots and accepted appends before it could read the bucket.
+//
+// Such a replica uploads nothing, and reports no `RemoteState::awaits_bucket` until an operator
+// calls `adopt_bucket_history`. `Log::restart_from_remote` would replace its records all the same.
+// So before that call makes a replica the leader, call `Log::resign_leadership` and
+// `Log::sync_remote`. If its history is then kChanged or kForked, and it does not await the bucket,
+// call `Log::assign_leader_epoch` instead.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +25,11 @@ class Store;
 enum class BucketHistory : std::uint8_t {
   kUnknown,  ///< `Log::sync_remote` has not found the two to agree
   kSame,     ///< only such a leader should send a follower to the bucket
-  kChanged,  ///< they agreed, but the manifest now contradicts this leader
-  /// They have different batches in the same leader epoch, so a leader cannot find the divergence.
-  /// If the log also reports `RemoteState::awaits_bucket`, a follower should keep a copy of its
-  /// records from `LogOffsets::remote_end` on, truncate them, and fetch them again.
+  /// They agreed, but the bucket now has other records, or its manifest contradicts this leader.
+  kChanged,
+  /// They have different batches at an offset that may be committed. If that is in the same leader
+  /// epoch, a leader cannot find the divergence. So a follower whose leader has `kSame` should keep
+  /// a copy of its records from `LogOffsets::remote_end` on, truncate them, and fetch them again.
   kForked,
 };
 

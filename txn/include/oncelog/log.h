@@ -322,7 +322,8 @@ class Log {
   /// Makes a tiered log continue the bucket's history. If the log lacks or contradicts the last
   /// uploaded batch, all its local records are removed, and it restarts at the manifest's end with
   /// the producer state and leader epochs of that offset. A corrupt snapshot object is replaced by
-  /// an earlier one and the batches after that.
+  /// an earlier one and the batches after that. Committed records that the bucket lacks are first
+  /// set aside in a `-stray` directory, except a follower's that have expired.
   ///
   /// A follower passes -1. With an `epoch`, the call first fences earlier leaders in the bucket.
   /// Afterwards it assigns the epoch, and writes the markers that uploaded transactions lack, with

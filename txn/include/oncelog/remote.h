@@ -89,7 +89,8 @@ struct RemoteState {
   /// The log may lack records that the bucket has: it is a backup or, without replicas, was created
   /// again, is fenced or has diverged. Appends and deletions fail until `Log::sync_remote` finds
   /// that it can continue the bucket's history. With Visibility::kEmbedder they succeed, so that it
-  /// can follow; make it the leader only with `Log::restart_from_remote`.
+  /// can follow; make it the leader only with `Log::restart_from_remote`. A replica whose committed
+  /// records differ from the bucket's does not wait; see oncelog/bucket_history.h.
   bool awaits_bucket = false;
   /// The serial number of a manifest on which the log waits, or 0; see `TieringConsent`. A leader
   /// that has turned tiered storage off waits for the consent to empty it. A replica that has

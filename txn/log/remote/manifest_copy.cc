@@ -28,23 +28,13 @@ ManifestCopy::Ptr ManifestCopy::stored() const {
 bool ManifestCopy::awaits_bucket() const {
   if (!is_tiered()) return false;
   const LeaderEpoch epoch = assigned_epoch_;
-  if (is_unconfirmed() || (epoch >= 0 && epoch < required_epoch_)) return true;
-  const Offset end = segments_.view().offsets().written_end;
-  if (end >= required_end_) return false;
-  // An uncleanly elected leader can turn tiering off without the bucket, and append at offsets that
-  // the bucket has. The manifest remains until all replicas are back. Continuing from the bucket
-  // would then remove acknowledged records from a log that has that leader's batches. An epoch
-  // without a batch does not count, because a snapshot gets one as soon as it is elected.
-  if (!has_found_switch_ && !is_held()) return true;
-  return metadata_.copy_epochs().epoch_at(end - 1).value_or(kNoLeaderEpoch) <= uploaded_epoch_;
+  return is_unconfirmed() || (epoch >= 0 && epoch < required_epoch_) ||
+         segments_.view().offsets().written_end < required_end_;
 }
 
 void ManifestCopy::require_position_of(const RemoteManifest& manifest) {
   required_end_ = manifest.end;
   required_epoch_ = manifest.writer_epoch;
-  uploaded_epoch_ =
-      manifest.segments.empty() ? manifest.writer_epoch : manifest.last_batch.leader_epoch;
-  has_found_switch_ = is_switch_record(manifest);
 }
 
 bool ManifestCopy::is_held() const {

@@ -71,7 +71,8 @@ class ManifestCopy {
 
   // ---- replicas
   /// Takes the first manifest that is read after the open. A cleanly elected leader is behind its
-  /// end or its epoch only if the cluster has returned from snapshots.
+  /// end or its epoch only if the cluster has returned from snapshots. A replica that turns out to
+  /// have other records takes an empty one, because only an operator may replace them.
   void require_position_of(const RemoteManifest& manifest);
   /// -1 after a resignation.
   void set_assigned_epoch(LeaderEpoch epoch) { assigned_epoch_ = epoch; }
@@ -131,8 +132,6 @@ class ManifestCopy {
   std::atomic<bool> is_paused_{false};
   std::atomic<Offset> required_end_{0};
   std::atomic<LeaderEpoch> required_epoch_{kNoLeaderEpoch};
-  std::atomic<LeaderEpoch> uploaded_epoch_{kNoLeaderEpoch};  // of the batch before `required_end_`
-  std::atomic<bool> has_found_switch_{false};                // in the same manifest
   std::atomic<LeaderEpoch> assigned_epoch_{kNoLeaderEpoch};
   mutable Mutex mutex_;
   Ptr copy_ ONCELOG_GUARDED_BY(mutex_);

@@ -118,7 +118,9 @@ Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name
   // Without a copy, any offset may be in the bucket.
   const RemoteManifest before = is_usable ? *stored_ : RemoteManifest{.log = log};
   RemoteManifest copy = before;
-  apply_edit(edit_, next_, loaded.log_start, copy);
+  // A copy that waits for the deletion of the objects keeps the start of the switch.
+  const bool is_emptied = !is_wanted() && copy.segments.empty() && records_disabling(copy);
+  apply_edit(edit_, next_, is_emptied ? copy.start : loaded.log_start, copy);
   // A crash can precede the write of the hold, and release 0.1.6 did not write it.
   if (stored_mode_ == TierMode::kHeld && is_replica() && hold_of(copy) == Hold::kNone)
     set_own_hold(copy);
