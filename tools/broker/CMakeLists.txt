@@ -40,6 +40,7 @@ add_library(oncelog_broker STATIC
   cluster/segment_repairs.cc
   cluster/startup_health.cc
   cluster/upload_gate.cc
+  cluster/uploaded_copies.cc
   controller_client/controller_channel.cc
   controller_client/controller_quorum.cc
   controller_client/directory_assigner.cc

@@ -28,6 +28,7 @@ namespace {
 /// early.
 constexpr std::size_t kBatchLogsMax = 256;
 constexpr std::int64_t kCreationRetryMs = 5'000;
+constexpr const char* kReassigned = "the replica was reassigned to another broker";
 
 /// REQUIRES: `queue` is not empty.
 template <class Queue>
@@ -395,6 +396,7 @@ void ClusterTopics::withdraw(const TopicPartition& name, const std::optional<Err
 void ClusterTopics::discard(const TopicPartition& name) {
   ONCELOG_ASSERT(held_.contains(name));
   const TopicId id = held_.at(name).id;
+  const std::shared_ptr<Log> log = held_.at(name).log;
   held_.erase(name);
   segment_repairs_.cancel(name);
   whole_copies_.erase(name);
@@ -406,8 +408,10 @@ void ClusterTopics::discard(const TopicPartition& name) {
   const auto topic = image_.topics.find(name.topic);
   const bool is_reassigned = topic != image_.topics.end() && topic->second.id == id &&
                              topic->second.partitions.contains(name.partition);
-  if (is_reassigned) {
-    removals_.push_back({name, false, "the replica was reassigned to another broker", required_id});
+  if (is_reassigned && log && log->remote_state().manifest) {
+    remove_once_uploaded(*log, id);
+  } else if (is_reassigned) {
+    removals_.push_back({name, false, kReassigned, required_id});
   } else if (deleted_ids_.contains(id)) {
     removals_.push_back({name, false, "the topic was deleted", required_id, {}, true});
   } else {
@@ -420,6 +424,23 @@ void ClusterTopics::discard(const TopicPartition& name) {
     removals_.back().current_id = current->id;
     health_.damaged_copies().add(name);
   }
+}
+
+/// If the name is assigned to this broker again meanwhile, its creation finds the directory.
+void ClusterTopics::remove_once_uploaded(const Log& log, const TopicId& id) {
+  const auto checked = [this, name = log.name(), id](const Status& uploaded) {
+    if (held_.contains(name) || assigned_topic(name) != nullptr) return;
+    const auto topic = image_.topics.find(name.topic);
+    LogRemoval removal{name, false, kReassigned, id};
+    if (!uploaded.ok() && topic != image_.topics.end() && topic->second.id == id) {
+      removal.keeps_files = true;
+      removal.reason +=
+          text(", but may have the last copy of uploaded records: {}", to_string(uploaded.error()));
+    }
+    removals_.push_back(std::move(removal));
+    start_batch();
+  };
+  reassigned_.check({log.directory(), {log.name(), log.topic_id()}}, checked);
 }
 
 /// A damaged replica first gets a repair of its segments, which leaves `batch` unchanged.
@@ -610,6 +631,7 @@ void ClusterTopics::stop() {
   retry_.cancel();
   copy_watch_.cancel();
   segment_repairs_.stop();
+  reassigned_.stop();
   health_.stop();
   placement_.stop();
 }

@@ -27,6 +27,7 @@
 #include "tools/broker/cluster/replica_placement.h"
 #include "tools/broker/cluster/segment_repairs.h"
 #include "tools/broker/cluster/upload_gate.h"
+#include "tools/broker/cluster/uploaded_copies.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
@@ -92,6 +93,7 @@ class ClusterTopics {
   void serve(const TopicPartition& name, const ClusterTopic& topic, const LocalLog& local);
   void withdraw(const TopicPartition& name, const std::optional<Error>& trouble);
   void discard(const TopicPartition& name);
+  void remove_once_uploaded(const Log& log, const TopicId& id);
   void fail_log(const TopicPartition& name, const Error& why);
   void begin_repair(const TopicPartition& name, const ClusterTopic& topic);
   void on_segments_repaired(const TopicPartition& name, SegmentRepairs::Outcome outcome);
@@ -124,6 +126,7 @@ class ClusterTopics {
   MemberHealth health_;
   ReplicaPlacement placement_;
   SegmentRepairs segment_repairs_;
+  ReassignedReplicas reassigned_{loop_, options_.remote.store, options_.io};
   std::map<TopicPartition, WholeCopy> whole_copies_;  // until their new log is created
   std::set<std::string> full_directories_;            // their ids
   std::set<TopicPartition> unsaved_;                  // creations that wait for `health_`

@@ -12,6 +12,8 @@
 #include "oncelog/state_file.h"
 
 #include "tools/broker/cluster/repair_budget.h"
+#include "tools/broker/cluster/uploaded_copies.h"
+#include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
@@ -115,26 +117,41 @@ Status leave_to_operator(FileSystem& files, const DamagedCopy& copy) {
   return files.sync_directory(copy.path);
 }
 
-void delete_damaged_copies(Store& store, FileSystem& files, const Log& log) {
+/// Errors: kRemoteUnavailable, after which the call must be repeated.
+Status delete_damaged_copies(Store& store, FileSystem& files, const Log& log, ObjectStore* bucket,
+                             const std::stop_token& stop) {
   for (const DamagedCopy& copy : list_damaged_copies(store, files)) {
     if (copy.name != log.name() || copy.topic_id != log.topic_id()) continue;
     const std::string name = to_string(copy.name);
     const bool is_replica = is_replica_of(files, copy, log);
-    if (is_replica && has_committed_records_of(copy, log)) {
+    const bool has_committed = is_replica && has_committed_records_of(copy, log);
+    // The scrub has read only the local part of the new copy.
+    const LogOffsets offsets = log.offsets();
+    Status uploaded;
+    if (has_committed && offsets.local_start > offsets.log_start) {
+      uploaded = check_uploaded(bucket, files,
+                                {copy.path, {copy.name, copy.topic_id}, offsets.local_start}, stop);
+      if (!uploaded.ok() && uploaded.error().code == ErrorCode::kRemoteUnavailable) return uploaded;
+    }
+    if (has_committed && uploaded.ok()) {
       if (report_cleanup(copy, remove_flat_directory(files, copy.path)))
         log_event(Level::kInfo, "repair_verified", name,
                   text("the new copy is intact; deleted {}", copy.path));
       continue;
     }
     if (!log.partial_state().ok())
-      return;  // it was closed meanwhile, so the comparison proves nothing
+      return {};  // it was closed meanwhile, so the comparison proves nothing
     if (is_replica) {
       log_event(Level::kError, "damaged_files_kept", name,
-                text("the leader may lack committed records below offset {} that {} has",
-                     copy.high_watermark, copy.path));
+                uploaded.ok()
+                    ? text("the leader may lack committed records below offset {} that {} has",
+                           copy.high_watermark, copy.path)
+                    : text("{} may have the last copy of uploaded records: {}", copy.path,
+                           to_string(uploaded.error())));
     }
     report_cleanup(copy, leave_to_operator(files, copy));
   }
+  return {};
 }
 
 /// The last line of leader-epoch-checkpoint has the latest epoch and its start offset.
@@ -199,16 +216,29 @@ DamagedCopies::DamagedCopies(Loop& loop, std::shared_ptr<Store> store, const Bro
     : loop_(loop),
       store_(std::move(store)),
       io_(options.io),
+      bucket_(options.remote.store),
       scrubber_(loop, io_,
                 options.cluster.value_or(ClusterOptions()).replication.repair_bytes_per_second) {}
+
+void DamagedCopies::delete_copies(const std::shared_ptr<Log>& log,
+                                  const std::function<void()>& done) {
+  const auto work = [store = store_, io = io_, bucket = bucket_, log, stop = stop_.get_token()] {
+    return delete_damaged_copies(*store, io->files(), *log, bucket.get(), stop);
+  };
+  const auto deleted = guard(lifetime_, [this, log, done](const Status& status) {
+    if (status.ok()) return done();
+    if (stop_.stop_requested()) return;
+    loop_.after(kUploadedCopiesRetryMs,
+                guard(lifetime_, [this, log, done] { delete_copies(log, done); }));
+  });
+  log->remote_state().manifest ? ask_on(loop_, kUploadedCopiesPool, work, deleted)
+                               : ask(loop_, work, deleted);
+}
 
 void DamagedCopies::verify(const std::shared_ptr<Log>& log, const std::function<void()>& done) {
   if (unverified_.erase(log->name()) == 0) return;
   scrubber_.add(log, [this, log, done](const Status& outcome) {
-    if (outcome.ok())
-      return loop_.block(
-          [store = store_, io = io_, log] { delete_damaged_copies(*store, io->files(), *log); },
-          done);
+    if (outcome.ok()) return delete_copies(log, done);
     add(log->name());
     // A truncation or retention has interfered.
     const ErrorCode code = outcome.error().code;

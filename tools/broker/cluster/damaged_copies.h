@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <utility>
 
@@ -48,11 +49,17 @@ class DamagedCopies {
   /// Call for a replica that is sound and in the ISR. If it has damaged copies, scrubs it, deletes
   /// them unless they may hold other records, and then calls `done`.
   void verify(const std::shared_ptr<Log>& log, const std::function<void()>& done);
+  /// Ends the requests to the bucket.
+  void stop() { stop_.request_stop(); }
 
  private:
+  void delete_copies(const std::shared_ptr<Log>& log, const std::function<void()>& done);
+
   Loop& loop_;
   const std::shared_ptr<Store> store_;
   const std::shared_ptr<Io> io_;
+  const std::shared_ptr<ObjectStore> bucket_;
+  std::stop_source stop_;
   Scrubber scrubber_;
   std::set<TopicPartition> unverified_;
   Lifetime lifetime_;

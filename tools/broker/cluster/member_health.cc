@@ -101,6 +101,7 @@ void MemberHealth::on_created(const TopicPartition& name, const LocalLog& local)
 }
 
 void MemberHealth::stop() {
+  damaged_copies_.stop();
   timer_.cancel();
   lifetime_.restart();
 }

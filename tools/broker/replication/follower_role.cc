@@ -7,8 +7,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "oncelog/bucket_history.h"
-
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
@@ -34,7 +32,8 @@ FollowerRole::FollowerRole(std::shared_ptr<ReplicationContext> context, std::sha
       tiering_exit_(std::move(tiering_exit)),
       topic_id_(topic_id),
       epoch_(partition.leader_epoch),
-      loop_(&context_->loop) {
+      loop_(&context_->loop),
+      had_changed_bucket_(log_->remote_state().manifest && history() == BucketHistory::kChanged) {
   reconfigure(partition);
 }
 
@@ -169,10 +168,6 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
     return false;
   }
   report_switch_serial(response.switch_serial);
-  if (must_refetch()) {
-    refetch_forked_records();
-    return false;
-  }
   const LogOffsets offsets = log_->offsets();
   if (response.diverging_end != kNoOffset) {
     const Result<LeaderEpochEnd> own = log_->end_offset_for_epoch(response.diverging_epoch);
@@ -184,6 +179,11 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
                     text("epoch {} ends at offset {} on the leader", response.diverging_epoch,
                          response.diverging_end),
                     nullptr);
+    return false;
+  }
+  leader_forked_from_ = response.forked_from;
+  if (first_forked() != kNoOffset) {
+    confirm_fork();
     return false;
   }
   if (log_->remote_state().needs_restart) {
@@ -231,7 +231,7 @@ void FollowerRole::on_error(KafkaError error) {
                 is_denied ? "; grant this broker's principal ClusterAction on the cluster" : ""));
 }
 
-/// The leader has found no divergence, so the bucket has every record that this removes.
+/// The log sets aside the committed records that the bucket lacks.
 void FollowerRole::restart_from_remote(const std::string& cause) {
   if (!log_->remote_state().manifest) {
     return back_off(cause +
@@ -260,32 +260,65 @@ void FollowerRole::restart_from_remote(const std::string& cause) {
 }
 
 void FollowerRole::tick() {
-  if (!knows_lag() || !must_refetch()) return;
+  if (first_forked() == kNoOffset) return;
   loop_->post(context_->guard(weak_from_this(), [this] {
-    if (must_refetch()) refetch_forked_records();
+    if (first_forked() != kNoOffset && phase_ == Phase::kReady) confirm_fork();
   }));
 }
 
-/// Once in an epoch is enough, because a leader changes its history only when an epoch starts.
-bool FollowerRole::must_refetch() const {
-  return fetcher_ != nullptr && phase_ == Phase::kReady && !has_refetched_ &&
-         log_->remote_state().awaits_bucket &&
-         bucket_history(*context_->options.store, name()) == BucketHistory::kForked;
+BucketHistory FollowerRole::history() const {
+  return bucket_history(*context_->options.store, name());
 }
 
-/// The log does not restart from the bucket, because its leader may still have the same fork. It
-/// would then append that leader's records to the bucket's.
-void FollowerRole::refetch_forked_records() {
+/// The offset from which the log may differ from its leader's although their epochs match, or -1.
+///
+/// That happens after a controller has returned from a snapshot, and has assigned its epochs again.
+/// Only the bucket shows it: one of the two logs has the bucket's records, and the other does not.
+/// If both differ from the bucket, the partition has diverged as a whole, and nothing is replaced.
+/// A change of the bucket during this role does not count, because an idle leader may not have
+/// seen it. Once in an epoch is enough, because a leader changes its history only when one starts.
+Offset FollowerRole::first_forked() const {
+  if (fetcher_ == nullptr || has_refetched_ || leader_forked_from_ == kLeaderMayBeForked ||
+      !log_->remote_state().manifest || tiering_exit_->is_pending())
+    return kNoOffset;
+  const BucketHistory own = history();
   const LogOffsets offsets = log_->offsets();
-  const Offset first = std::max(offsets.remote_end, offsets.local_start);
+  if (leader_forked_from_ >= 0) {
+    const bool differs = own == BucketHistory::kForked || own == BucketHistory::kChanged;
+    const bool has_uploaded = offsets.remote_end > std::max(leader_forked_from_, offsets.log_start);
+    return !differs && has_uploaded ? std::max(leader_forked_from_, offsets.log_start) : kNoOffset;
+  }
+  const bool differs =
+      own == BucketHistory::kForked || (own == BucketHistory::kChanged && had_changed_bucket_);
+  return differs ? std::max(offsets.remote_end, offsets.local_start) : kNoOffset;
+}
+
+/// Compares with the bucket again, because an operator may have replaced its manifest since.
+void FollowerRole::confirm_fork() {
+  const auto compared = [this](const Status&) {
+    waits_for_bucket_ = false;
+    if (!end_operation({})) return;
+    const Offset first = first_forked();
+    first == kNoOffset ? become(Phase::kReady) : refetch_forked_records(first);
+  };
+  waits_for_bucket_ = true;
+  become(Phase::kBusy);
+  log_->sync_remote(on_loop<Status>(*loop_, context_->guard(weak_from_this(), compared)));
+}
+
+/// The log does not restart from the bucket, because its leader may have the other history. It
+/// would then append that leader's records to the bucket's.
+void FollowerRole::refetch_forked_records(Offset first) {
+  const LogOffsets offsets = log_->offsets();
   const auto kept = [this, first,
                      end = offsets.acknowledged_end](const Result<std::string>& directory) {
     if (!end_operation(directory.status())) return;
     ++context_->counters.committed_truncations;
     log_event(Level::kError, "committed_records_truncated", to_string(name()),
-              text("the bucket has other records within offsets {} to {}; they are kept in {}",
+              text("the leader has other records within offsets {} to {}; those on this disk are "
+                   "kept in {}",
                    first, end - 1, *directory));
-    repair({LogRepair::Kind::kTruncate, first}, "the bucket has other records",
+    repair({LogRepair::Kind::kTruncate, first}, "the leader has other records",
            [](FollowerRole& role) {
              role.has_refetched_ = true;
              role.become(Phase::kReady);
@@ -351,8 +384,10 @@ void FollowerRole::keep_and_repair(LogRepair repair, const std::string& cause, S
     return back_off(text("the bucket has a leader of epoch {}, but the metadata is at epoch {}",
                          copy->writer_epoch, epoch_));
   const LogOffsets offsets = log_->offsets();
-  const Offset first = std::max(repair.offset, offsets.local_start);
-  if (repair.kind == LogRepair::Kind::kRestart || first >= offsets.high_watermark)
+  // The leader has deleted the records that a restart removes, unless this log has other ones.
+  const bool restarts = repair.kind == LogRepair::Kind::kRestart;
+  const Offset first = std::max(restarts ? offsets.log_start : repair.offset, offsets.local_start);
+  if ((restarts && history() != BucketHistory::kForked) || first >= offsets.high_watermark)
     return this->repair(repair, cause, std::move(next));
   const auto kept = [=, this, next = std::move(next)](const Result<std::string>& directory) {
     if (!end_operation(directory.status())) return;

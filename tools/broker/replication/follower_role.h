@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "oncelog/bucket_history.h"
 #include "oncelog/log.h"
 
 #include "tools/broker/net/loop.h"
@@ -94,8 +95,10 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void keep_and_repair(LogRepair repair, const std::string& cause, Step next);
   void on_error(KafkaError error);
   void restart_from_remote(const std::string& cause);
-  bool must_refetch() const;
-  void refetch_forked_records();
+  BucketHistory history() const;
+  Offset first_forked() const;
+  void confirm_fork();
+  void refetch_forked_records(Offset first);
   void read_age();
   bool accepts(const AppendPlan& plan);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
@@ -113,6 +116,8 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   const LeaderEpoch epoch_;
   Loop* loop_;                  // runs its callbacks and timers: the fetcher's, if it ever had one
   Fetcher* fetcher_ = nullptr;  // null without a leader, and once retired
+  const bool had_changed_bucket_;  // BucketHistory::kChanged, when the role began
+  Offset leader_forked_from_ = kLeaderMayBeForked;
   Phase phase_ = Phase::kBusy;
   bool is_retired_ = false;
   bool is_deleting_ = false;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "oncelog/bucket_history.h"
 #include "oncelog/bucket_ownership.h"
 
 #include "storage/base/assert.h"
@@ -89,7 +90,31 @@ void RemoteTakeover::read_manifest(std::function<void(LogEnd)> read) {
 void RemoteTakeover::lead(std::function<void(Status)> done) {
   ONCELOG_ASSERT(!done_ && !is_pausing_ && !stop_.stop_requested());
   done_ = std::move(done);
-  may_leave_bucket() ? leave_bucket() : report_contradiction();
+  if (may_leave_bucket()) return leave_bucket();
+  // In an earlier epoch, the comparison would also upload. If this call fails, so does that.
+  log_->resign_leadership(on_loop<Status>(
+      context_->loop, context_->guard(weak_from_this(), [this](const Status&) { compare(); })));
+}
+
+/// Rule A: only an operator replaces a leader's committed records that differ from the bucket's.
+/// See docs/internals/tiered-storage.md#the-two-rules. After `oncelog remote adopt`, the log awaits
+/// the bucket although it differs.
+void RemoteTakeover::compare() {
+  if (stop_.stop_requested()) return finish(make_error(ErrorCode::kBusy, "the role has ended"));
+  const auto compared = [this](const Status& synced) {
+    if (stop_.stop_requested()) return finish(make_error(ErrorCode::kBusy, "the role has ended"));
+    const BucketHistory history = bucket_history(*context_->options.store, log_->name());
+    const auto has = [&synced](ErrorCode code) {
+      return !synced.ok() && synced.error().code == code;
+    };
+    // A log that agrees is also busy while its high watermark is below the bucket's end.
+    if (has(ErrorCode::kRemoteUnavailable) ||
+        (has(ErrorCode::kBusy) && history != BucketHistory::kSame))
+      return on_step_failed(synced.error());
+    const bool differs = history == BucketHistory::kForked || history == BucketHistory::kChanged;
+    differs && !log_->remote_state().awaits_bucket ? assign_epoch() : report_contradiction();
+  };
+  log_->sync_remote(on_loop<Status>(context_->loop, context_->guard(weak_from_this(), compared)));
 }
 
 void RemoteTakeover::report_contradiction() {
@@ -130,7 +155,7 @@ void RemoteTakeover::on_step_failed(const Error& error) {
   if (error.code == ErrorCode::kFencedLeaderEpoch) return finish(error);
   if (shows_damage(error) || !log_->remote_state().manifest) return assign_epoch();
   note_failure(error, context_->now_ms());
-  may_leave_bucket() ? leave_bucket() : retry_later(error, [this] { report_contradiction(); });
+  may_leave_bucket() ? leave_bucket() : retry_later(error, [this] { compare(); });
 }
 
 /// The wait for the heartbeat, a bar and a failing disk are not failures of the bucket.

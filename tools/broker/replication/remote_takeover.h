@@ -1,6 +1,6 @@
 // Starts a leader epoch on a tiered log that may lack uploaded records. It reads the manifest while
 // the survey runs. If the replica remains the leader, the log continues the bucket's history,
-// and sets aside the records that the bucket lacks.
+// unless its committed records differ from that.
 #pragma once
 
 #include <cstdint>
@@ -38,6 +38,7 @@ class RemoteTakeover : public std::enable_shared_from_this<RemoteTakeover> {
   bool has_left_bucket() const { return has_left_bucket_; }
 
  private:
+  void compare();
   void report_contradiction();
   void restart_log();
   void on_step_failed(const Error& error);

@@ -129,6 +129,7 @@ bool Replica::tick() {
   continue_survey();
   look_for_successor();
   resign_if_behind_bucket();
+  report_fork();
   if (leader_) leader_->tick();
   if (follower_) follower_->tick();
   continue_tiering_exit();
@@ -288,6 +289,22 @@ void Replica::resign_if_behind_bucket() {
   log_->resign_leadership(nullptr);
 }
 
+/// Followers compare this with their own view of the bucket; see `FollowerRole::first_forked`. An
+/// agreement from before this epoch's claim of the manifest may be outdated.
+void Replica::report_fork() {
+  if (!leader_) return;
+  Offset from = kLeaderIsNotForked;
+  if (const auto copy = log_->remote_state().manifest) {
+    const BucketHistory history = bucket_history(*context_->options.store, name());
+    if (history == BucketHistory::kForked) {
+      from = copy->end;
+    } else if (history != BucketHistory::kSame || copy->writer_epoch != state_.leader_epoch) {
+      from = kLeaderMayBeForked;
+    }
+  }
+  if (std::exchange(forked_from_, from) != from) arrivals_->notify();
+}
+
 /// A takeover can replace the log. The metadata may have skipped another leader's epoch, so appends
 /// of earlier epochs can still be waiting.
 void Replica::start_takeover() {
@@ -387,6 +404,7 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
       context_, log_, topic_id_, state_,
       context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   leader_->tick();
+  report_fork();
   if (has_left_bucket) tiering_exit_->lead_without_bucket();
   // A follower that needs the bucket would otherwise wait for the periodic sync.
   if (const LogOffsets offsets = log_->offsets(); offsets.local_start > offsets.log_start &&

@@ -72,6 +72,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_readable() const { return is_leader() || health().is_sound(); }
   /// Whether a follower that restarts from the bucket is known to get this log's history.
   bool agrees_with_bucket() const;
+  /// For `FetchPartitionsResponse::Partition::forked_from`. REQUIRES: the lock, and `leader`.
+  Offset forked_from() const { return forked_from_; }
   /// Call with each fetch of a follower in the current epoch. Returns whether to serve it.
   bool admit_follower(std::int32_t node, const Survey::Report& report);
   /// Returns whether the replica must not be elected, mainly because it is damaged or incomplete,
@@ -126,6 +128,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void start_role();
   bool may_lack_uploaded_records() const;
   void resign_if_behind_bucket();
+  void report_fork();
   void start_takeover();
   void start_leading();
   void start_survey(bool is_unusable);
@@ -155,6 +158,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   LeaderEpoch elected_since_ = kNoLeaderEpoch;  // -1 unless the metadata names this broker
   LeaderEpoch resigned_epoch_ = kNoLeaderEpoch;
   LeaderEpoch takeover_epoch_ = kNoLeaderEpoch;  // the last that began with a takeover
+  Offset forked_from_ = kNoOffset;
   WaitId resignation_poll_ = 0;
   std::shared_ptr<LeaderRole> leader_;
   std::shared_ptr<FollowerRole> follower_;

@@ -14,7 +14,7 @@ if(ONCELOG_BUILD_TOOLS)
   target_link_libraries(oncelog_replication_tests PRIVATE
     oncelog_torture oncelog_test_support)
   oncelog_add_tests(oncelog_replication_tests unit cloned_cluster_test.cc tiered_replicas_test.cc
-    tiered_recovery_test.cc tiering_switch_test.cc)
+    tiered_histories_test.cc tiered_last_copy_test.cc tiered_recovery_test.cc tiering_switch_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
     oncelog_torture oncelog_test_support)
 endif()

@@ -1,13 +1,9 @@
-// A tiered cluster's recovery from unclean elections, snapshots and a lost bucket.
-#include <algorithm>
-#include <memory>
+// A tiered cluster's recovery from unclean elections and a lost bucket.
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
-
-#include "oncelog/bucket_history.h"
 
 #include "tests/tools/broker/replication/tiered_replicas.h"
 
@@ -25,43 +21,6 @@ class TieredRecovery : public TieredReplicas {
     fill({"b"});
     turn_off();
     stop({2, 1});
-  }
-  /// The cluster starts during an outage, and the bucket has two more records of its leader epoch.
-  void return_from_snapshots(simulation::LostFuture future = {}) {
-    fill({"a"});
-    stop({3, 2, 1});
-    set_outage(true);
-    start({1, 2, 3});
-    set_outage(false);
-    future.epoch = log(leader())->leader_epoch();
-    future.batches = 2;
-    ASSERT_OK(simulation::upload_lost_future(cluster_.machine(leader()), name_, future));
-    set_outage(true);
-  }
-  void append_forked(int count) {
-    for (int i = 0; i < count; ++i)
-      ASSERT_EQ(produce("forked" + std::to_string(i)), KafkaError::kNone);
-  }
-  void diverge_in_switch() {
-    return_from_snapshots({.begins_switch = true});
-    elect(leader() == 2 ? 1 : 2);
-    append_forked(3);
-    end_outage();
-  }
-  void end_outage() {
-    set_outage(false);
-    cluster_.run_for(15'000);
-  }
-  void elect(NodeId node) {
-    ASSERT_TRUE(cluster_.controller().move_leader(name_, node));
-    settle();
-  }
-  bool has_set_aside(NodeId node, const std::string& value) {
-    return std::ranges::any_of(cluster_.machine(node).files(), [&](const std::string& path) {
-      const std::vector<std::byte> bytes = cluster_.machine(node).disk().read_file(path).value();
-      const std::string content(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-      return path.find("-stray/") != std::string::npos && content.find(value) != std::string::npos;
-    });
   }
   /// Broker 2 leads, and only broker 1 has "b" on its disk.
   void lose_bucket_under_a_high_start() {
@@ -149,90 +108,6 @@ TEST_F(TieredRecovery, AnEmptyLeaderWithoutItsCopyNamesTheDeletionThatResumesApp
   EXPECT_EQ(produce("b"), KafkaError::kNone);
 }
 
-/// The parameter counts the forked records, of which two reach the bucket's end.
-class ForkedSnapshots : public TieredRecovery, public ::testing::WithParamInterface<int> {};
-
-TEST_P(ForkedSnapshots, EveryReplicaSetsItsRecordsAside) {
-  return_from_snapshots();
-  append_forked(GetParam());
-
-  end_outage();
-
-  expect_everywhere({"a", "tail", "future", "future"});
-  for (const NodeId node : {1, 2, 3})
-    EXPECT_TRUE(has_set_aside(node, "forked0")) << node;
-}
-
-TEST_P(ForkedSnapshots, TheStartOfAnEmptyManifestDeletesNoUncomparedRecord) {
-  return_from_snapshots({.deletes_all = true});
-  append_forked(GetParam());
-
-  end_outage();
-  elect(leader() == 2 ? 1 : 2);
-  cluster_.run_for(15'000);
-
-  expect_everywhere(GetParam() > 2 ? Values{"forked2"} : Values{});
-  EXPECT_TRUE(std::ranges::any_of(NodeIds{1, 2, 3},
-                                  [this](NodeId node) { return has_set_aside(node, "forked0"); }));
-}
-
-INSTANTIATE_TEST_SUITE_P(OfEachLength, ForkedSnapshots, ::testing::Range(1, 4));
-
-TEST_F(TieredRecovery, AFollowerThatMissedTheDeletionOfAllRecordsSetsNothingAside) {
-  fill({"a"});
-  stop({3});
-  ASSERT_OK(log(1)->delete_records(2));
-  cluster_.run_for(1'000);
-
-  start({3});
-
-  expect_everywhere({});
-  EXPECT_FALSE(has_set_aside(3, "tail"));
-}
-
-TEST_F(TieredRecovery, AForkedFollowerIsFoundAlthoughItHasTheLastUploadedBatch) {
-  return_from_snapshots();
-  append_forked(3);
-  configure("local.retention.bytes", std::nullopt);
-  stop({3});
-  end_outage();
-  fill({"b"});
-  set_outage(true);
-  start({3});
-
-  end_outage();
-
-  expect_everywhere({"a", "tail", "future", "future", "b", "tail"});
-  EXPECT_TRUE(has_set_aside(3, "forked0"));
-}
-
-TEST_F(TieredRecovery, ADivergedLeaderSendsNoReplicaToTheBucket) {
-  diverge_in_switch();
-
-  ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2, 3, 4}));
-  cluster_.run_for(4'000);
-
-  EXPECT_EQ(log(4)->offsets().log_end, 0);
-}
-
-TEST_F(TieredRecovery, AnOperatorChoosesTheBucketsHistoryDuringASwitch) {
-  diverge_in_switch();
-  EXPECT_TRUE(has_logged("oncelog remote adopt"));
-  stop({3, 2, 1});
-
-  for (const NodeId node : {1, 2, 3}) {
-    SimIo io(std::shared_ptr<SimDisk>(&cluster_.machine(node).disk(), [](SimDisk*) {}));
-    EXPECT_TRUE(find_bucket_contradiction(io.files(), "/data/t-0", *bucket_).value());
-    ASSERT_OK(adopt_bucket_history(io.files(), "/data/t-0"));
-  }
-  start({1, 2, 3});
-  fill({"b"});
-
-  expect_everywhere({"a", "tail", "future", "future", "b", "tail"});
-  EXPECT_EQ(log(leader())->offsets().remote_end, 5);
-  EXPECT_TRUE(has_set_aside(leader(), "forked2"));
-}
-
 TEST_F(TieredRecovery, WithoutTheBucketTheNamedDeletionEndsTheSwitch) {
   lose_bucket_under_a_high_start();
   EXPECT_FALSE(has_logged("replica_damaged"));
@@ -290,18 +165,7 @@ TEST_F(TieredRecovery, FollowersKeepTheirFilesIfASegmentOfTheirLeaderIsCorrupt) 
 }
 
 TEST_F(TieredRecovery, ABucketThatWasGivenUpKeepsTheLastCopyOfRecords) {
-  configure("min.insync.replicas", "1");
-  fill({"a"});
-  stop({3});
-  fill({"b"});
-  set_outage(true);
-  turn_off();
-  stop({2, 1});
-  start_and_elect_uncleanly(3);
-  cluster_.run_for(20'000);
-  ASSERT_EQ(produce("c"), KafkaError::kNone);
-  start({1, 2});
-  ASSERT_TRUE(await_untiered());
+  give_up_bucket();
 
   end_outage();
 

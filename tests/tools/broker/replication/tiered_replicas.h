@@ -41,6 +41,11 @@ class TieredReplicas : public ::testing::Test {
     ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
     cluster_.run_for(2'500);
   }
+  void settle_isr(const NodeIds& nodes) {
+    ASSERT_TRUE(cluster_.run_until(
+        [&] { return std::ranges::is_permutation(cluster_.controller().at(name_).isr, nodes); }));
+    cluster_.run_for(2'500);
+  }
   KafkaError produce(const std::string& value) {
     Buffer batch = batch_of({value});
     ProduceRequest request = produce_to("t", 0, batch);
@@ -148,6 +153,37 @@ class TieredReplicas : public ::testing::Test {
     bucket_->on_request([is_down](const BucketRequest&) {
       return is_down ? BucketFault::kOutage : BucketFault::kNone;
     });
+  }
+  void end_outage() {
+    set_outage(false);
+    cluster_.run_for(15'000);
+  }
+  void elect(NodeId node) {
+    ASSERT_TRUE(cluster_.controller().move_leader(name_, node));
+    settle();
+  }
+  bool has_set_aside(NodeId node, const std::string& value) {
+    return std::ranges::any_of(cluster_.machine(node).files(), [&](const std::string& path) {
+      const std::vector<std::byte> bytes = cluster_.machine(node).disk().read_file(path).value();
+      const std::string content(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+      return path.find("-stray/") != std::string::npos && content.find(value) != std::string::npos;
+    });
+  }
+  /// Leaves "tail" and "c" on the untiered replicas, and "b" at the offset of "c" in the bucket,
+  /// which is still down.
+  void give_up_bucket() {
+    configure("min.insync.replicas", "1");
+    fill({"a"});
+    stop({3});
+    fill({"b"});
+    set_outage(true);
+    turn_off();
+    stop({2, 1});
+    start_and_elect_uncleanly(3);
+    cluster_.run_for(20'000);
+    ASSERT_EQ(produce("c"), KafkaError::kNone);
+    start({1, 2});
+    ASSERT_TRUE(await_untiered());
   }
   bool has_logged(const std::string& part) const {
     return std::ranges::any_of(

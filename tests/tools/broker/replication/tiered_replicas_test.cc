@@ -132,16 +132,16 @@ TEST_F(TieredReplicas, SnapshotsThatLackOnlyLeaderEpochsUploadAgain) {
   EXPECT_EQ(log(leader())->offsets().remote_end, 3);
 }
 
-TEST_F(TieredReplicas, SnapshotsThatStartDuringAnOutageSetTheirNewRecordsAside) {
+TEST_F(TieredReplicas, SnapshotsThatStartDuringAnOutageKeepTheirNewRecords) {
   stop_behind_the_bucket({.epoch = 1, .batches = 2});
   set_outage(true);
   start({1, 2, 3});
   ASSERT_EQ(produce("forked"), KafkaError::kNone);
 
   set_outage(false);
-  ASSERT_TRUE(cluster_.run_until([&] { return has_logged("records are set aside"); }));
+  ASSERT_TRUE(cluster_.run_until([&] { return has_logged("remote_diverged"); }));
 
-  expect_everywhere({"future", "future"});
+  expect_everywhere({"forked"});
 }
 
 TEST_F(TieredReplicas, AnUncleanLeaderWaitsForTheBucketAndContinuesIt) {
@@ -191,25 +191,6 @@ TEST_F(TieredReplicas, ALeaderThatIsElectedAgainUncleanlyFailsItsEarlierAppends)
 
   EXPECT_EQ(*outcome, KafkaError::kNotLeaderOrFollower);
   EXPECT_EQ(replica->commit_outcome(1, epoch), KafkaError::kNotLeaderOrFollower);
-}
-
-TEST_F(TieredReplicas, AnUncleanLeaderKeepsTheCommittedRecordsThatTheBucketContradicts) {
-  configure("min.insync.replicas", "1");
-  stop({2, 3});
-  ASSERT_EQ(produce("kept"), KafkaError::kNone);
-  stop({1});
-  start_and_elect_uncleanly(2);
-  fill({"a", "b"});
-  stop({2});
-
-  start_and_elect_uncleanly(1);
-
-  EXPECT_EQ(stored(1), (Values{"a", "b"}));
-  EXPECT_EQ(std::ranges::count_if(cluster_.machine(1).files(),
-                                  [](const std::string& path) {
-                                    return path.ends_with("-stray/00000000000000000000.log");
-                                  }),
-            1);
 }
 
 TEST_F(TieredReplicas, AnEmptyLeaderPassesItsLeadershipOnlyToAFollowerThatReachesTheBucket) {

@@ -248,6 +248,7 @@ void FetchCall::add_to_response(FetchItem& item) {
   entry.high_watermark = item.has_failed() ? kNoOffset : item.out.high_watermark;
   entry.last_stable = item.out.last_stable;
   entry.log_start = item.out.log_start;
+  entry.forked_from = item.out.forked_from;
   if (item.out.error == KafkaError::kKafkaStorageError && context_.version < kStorageErrorFrom)
     item.out.error = KafkaError::kNotLeaderOrFollower;
   std::vector<ByTopic<FetchedPartition>>& topics = response_.topics;

@@ -150,9 +150,11 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   if (is_new && !has_session_) {  // nothing is remembered of earlier responses
     entry.high_watermark = std::min(asked.high_watermark, offsets.high_watermark);
     entry.log_start = offsets.log_start;
+    entry.forked_from = replica.forked_from();
   }
   report_offsets(offsets, item.out);
   item.out.switch_serial = replica.tiering_exit().serial_to_send(asked.switch_serial);
+  item.out.forked_from = replica.forked_from();
   item.leader_epoch = leader.rules().partition().leader_epoch;
   item.is_outside_isr = !leader.rules().is_in_isr(replica_);
   if (item.is_outside_isr) item.source.range_check = RangeCheck::kAlways;

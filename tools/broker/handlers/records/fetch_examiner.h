@@ -35,7 +35,8 @@ struct FetchItem {
   bool has_records() const { return end != kNoOffset; }
   bool has_new_offsets() const {
     return out.high_watermark != entry->high_watermark || out.log_start != entry->log_start ||
-           (out.aborted && out.last_stable != entry->last_stable) || out.switch_serial > 0;
+           (out.aborted && out.last_stable != entry->last_stable) || out.switch_serial > 0 ||
+           out.forked_from != entry->forked_from;
   }
 };
 

@@ -152,8 +152,10 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
     if (page->bytes_needed > 0 || 2 * page->bytes > remote_request_for(asked).bytes_max)
       ++unsent_blocks_;
   }
+  const Offset forked_from = out.forked_from;
   out = {};
   out.partition = asked.partition;
+  out.forked_from = forked_from;
   if (!page.ok()) {
     out.error = log_error(*source.partition, page.error());
     failed_ = true;

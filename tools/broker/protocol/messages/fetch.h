@@ -35,7 +35,11 @@ void describe_fetch_topics(Wire& wire, std::vector<ByTopic<Partition>>& topics) 
 inline constexpr std::uint32_t kEarlierEpochsTag = 10'000;
 inline constexpr std::uint32_t kLocalStartTag = 10'001;
 inline constexpr std::uint32_t kSwitchSerialTag = 10'002;
+inline constexpr std::uint32_t kForkedFromTag = 10'003;
 inline constexpr std::size_t kEarlierEpochsMax = 16;
+/// Two values of `forked_from`. The first is also that of a log without a bucket.
+inline constexpr Offset kLeaderIsNotForked = -1;
+inline constexpr Offset kLeaderMayBeForked = -2;
 
 struct FetchPartitionsRequest {
   struct EpochEnd {
@@ -133,6 +137,8 @@ struct FetchPartitionsResponse {
     LeaderEpoch leader_epoch = kNoLeaderEpoch;
     /// A `RemoteState::switch_serial` that the follower has not yet returned, or 0.
     std::int64_t switch_serial = 0;
+    /// For a follower: the leader's records from this offset on can differ from its bucket's.
+    Offset forked_from = kLeaderIsNotForked;
   };
   KafkaError error = KafkaError::kNone;
   std::int32_t session = 0;
@@ -166,7 +172,9 @@ inline void describe(Wire& wire, FetchPartitionsResponse::Partition& it) {
   wire.tags({{0, it.diverging_end != kNoOffset, diverging},
              {1, it.leader >= 0, leader},
              {kSwitchSerialTag, it.switch_serial > 0,
-              [&](Wire& field) { field.int64(it.switch_serial); }}});
+              [&](Wire& field) { field.int64(it.switch_serial); }},
+             {kForkedFromTag, it.forked_from != kLeaderIsNotForked,
+              [&](Wire& field) { field.int64(it.forked_from); }}});
 }
 inline void describe(Wire& wire, FetchPartitionsResponse& it) {
   if (wire.version() >= 1) describe_throttle(wire);
