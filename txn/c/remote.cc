@@ -128,6 +128,31 @@ oncelog_error* oncelog_log_remote_state(oncelog_log* log, int32_t* needs_restart
   });
 }
 
+oncelog_error* oncelog_log_set_tiering_consent(oncelog_log* log, int64_t log_start,
+                                               int64_t switch_serial, int64_t awaited_serial) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY(check_range("log_start", log_start, kNoOffset));
+    ONCELOG_TRY(check_range("switch_serial", switch_serial, 0));
+    ONCELOG_TRY(check_range("awaited_serial", awaited_serial, 0));
+    log->log->set_tiering_consent({log_start, switch_serial, awaited_serial});
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_tiering_switch(oncelog_log* log, int32_t* is_tiered,
+                                          int64_t* switch_serial) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(is_tiered);
+    ONCELOG_REQUIRE(switch_serial);
+    const RemoteState state = log->log->remote_state();
+    *is_tiered = state.manifest != nullptr ? 1 : 0;
+    *switch_serial = state.switch_serial;
+    return {};
+  });
+}
+
 oncelog_error* oncelog_store_list_remote(oncelog_store* store, oncelog_remote_log_visitor visit,
                                          void* context) {
   return guarded([&]() -> Status {

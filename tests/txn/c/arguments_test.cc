@@ -246,6 +246,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(log_restart_from_remote, log_, -1);
   ONCELOG_BREAK_EACH(log_restart_from_remote_async, log_, -1, on_status, nullptr);
   ONCELOG_BREAK_EACH(log_remote_state, log_, &int32, nullptr);
+  ONCELOG_BREAK_EACH(log_set_tiering_consent, log_, -1, 0, 0);
+  ONCELOG_BREAK_EACH(log_tiering_switch, log_, &int32, &int64);
   ONCELOG_BREAK_EACH(store_list_remote, store_, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_delete_remote, store_, "t", 0, "id");
   ONCELOG_BREAK_EACH(store_delete_remote_async, store_, "t", 0, "id", on_status, nullptr);

@@ -40,8 +40,6 @@ std::vector<Omission> omissions() {
       {{"Store::renew_remote_heartbeat", "read_remote_heartbeat", "Store::delete_remote_as",
         "Log::remote_owner"},
        "these exist for the broker and its restore; C compares the writer_epoch of a listed log"},
-      {{"Log::set_tiering_consent"},
-       "this exists for the broker; C turns tiering off in four ordered steps"},
       {{"NewLog::is_new"}, "it only saves a wait for the bucket, as a generated topic id does"},
       {{"transaction_recovery.h"}, "this exists for `oncelog recover`; C opens a backend instead"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},

@@ -1,4 +1,5 @@
 // The settings and failures of tiered storage in the C API.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -99,7 +100,45 @@ TEST_F(CRemote, RejectsInvalidArguments) {
   upload();
   ONCELOG_EXPECT_INVALID(oncelog_log_load_remote(log_, -1));
   ONCELOG_EXPECT_INVALID(oncelog_log_restart_from_remote(log_, -2));
+  ONCELOG_EXPECT_INVALID(oncelog_log_set_tiering_consent(log_, -2, 0, 0));
+  ONCELOG_EXPECT_INVALID(oncelog_log_set_tiering_consent(log_, -1, -1, 0));
   ONCELOG_EXPECT_INVALID(oncelog_store_delete_remote(store_, "t", 0, ".."));
+}
+
+TEST_F(CRemote, AReplicaDeletesItsObjectsOnlyWithTheConsent) {
+  std::filesystem::create_directory(bucket_);
+  reopen({{"remote.storage.url", "file://" + bucket_}, {"background", "false"}});
+  oncelog_log* replica = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_store_open_log(
+      store_, "replica", 0,
+      config(
+          {{"remote.storage.enable", "true"}, {"retention.ms", "-1"}, {"visibility", "embedder"}}),
+      &replica));
+  ONCELOG_EXPECT_OK(oncelog_log_set_tiering_consent(replica, -1, 0, 0));
+  ONCELOG_EXPECT_OK(oncelog_log_assign_leader_epoch(replica, 1));
+  ONCELOG_EXPECT_OK(oncelog_log_append(replica, batch_of({"a"}), nullptr, nullptr));
+  ONCELOG_EXPECT_OK(oncelog_log_roll(replica, nullptr));
+  ONCELOG_EXPECT_OK(oncelog_log_set_high_watermark(replica, 1, nullptr));
+  ONCELOG_EXPECT_OK(oncelog_log_sync_remote(replica));
+  ONCELOG_EXPECT_OK(oncelog_log_configure(
+      replica,
+      config({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}})));
+  const auto objects = [this] {
+    return std::ranges::count_if(std::filesystem::recursive_directory_iterator(bucket_),
+                                 [](const auto& it) { return it.path().extension() == ".log"; });
+  };
+
+  ONCELOG_EXPECT_OK(oncelog_log_sync_remote(replica));
+  std::int32_t is_tiered = 1;
+  std::int64_t serial = 0;
+  ONCELOG_EXPECT_OK(oncelog_log_tiering_switch(replica, &is_tiered, &serial));
+  EXPECT_EQ(is_tiered, 0);
+  EXPECT_EQ(objects(), 1);
+
+  ONCELOG_EXPECT_OK(oncelog_log_set_tiering_consent(replica, -1, serial, 0));
+  ONCELOG_EXPECT_OK(oncelog_log_sync_remote(replica));
+  EXPECT_EQ(objects(), 0);
+  oncelog_log_free(replica);
 }
 
 TEST_F(CRemote, ReportsAnAbsentBucket) {
