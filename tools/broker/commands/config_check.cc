@@ -87,7 +87,7 @@ std::string_view retention_unit_for(std::string_view word) {
   constexpr auto kWordsOfUnits = std::to_array<std::array<std::string_view, 2>>(
       {{"ms", " ms msec msecs millis millisecond milliseconds "},
        {"minutes", " minutes minute min mins m s sec secs second seconds "},
-       {"hours", " hours hour h hr hrs d day days week weeks time "},
+       {"hours", " hours hour h hr hrs d day days week weeks month months year years time "},
        {"bytes", " bytes byte b kb mb gb tb kib mib gib tib size "}});
   for (const auto& [unit, words] : kWordsOfUnits) {
     if (words.find(' ' + std::string(word) + ' ') != std::string_view::npos) return unit;
@@ -108,15 +108,31 @@ std::string with_retention_unit(const std::string& name) {
   return normalized.append(unit);
 }
 
+constexpr std::string_view kCleanupPolicyName = "log.cleanup.policy";
+
 /// Whether `given` is `known` with up to two typing mistakes, or with a wrong or missing unit.
 bool resembles_setting(std::string_view given, std::string_view known) {
   const std::string_view stem = known.substr(0, known.rfind('.'));
   const std::size_t dot = given.rfind('.');
   // Two mistakes could also make another word, as in job.retention.ms.
   const std::size_t typos_max = given.starts_with(known.front()) ? 2 : 1;
-  return broker::edit_distance(given, known) <= typos_max || given == stem ||
-         (!retention_unit_for(given.substr(dot + 1)).empty() &&
-          broker::edit_distance(given.substr(0, dot), stem) <= 1);
+  if (broker::edit_distance(given, known) <= typos_max) return true;
+  if (known == kCleanupPolicyName) return false;  // it has no unit
+  return given == stem || (!retention_unit_for(given.substr(dot + 1)).empty() &&
+                           broker::edit_distance(given.substr(0, dot), stem) <= 1);
+}
+
+/// No list of units is complete, so any name below `log.retention.` counts as a limit, unless it is
+/// about the check interval or is a switch.
+std::string_view setting_for_unknown_limit(std::string_view name) {
+  const auto mentions = [name](std::string_view word) {
+    return name.find(word) != std::string_view::npos;
+  };
+  if (!name.starts_with("log.retention.") || mentions("check") || mentions("interval") ||
+      mentions("enable"))
+    return {};
+  if (mentions("policy")) return kCleanupPolicyName;
+  return mentions("byte") || mentions("size") ? "log.retention.bytes" : "log.retention.hours";
 }
 
 }  // namespace
@@ -143,6 +159,7 @@ std::string_view intended_retention_setting(const std::string& name) {
   constexpr auto kRetentionNames = std::to_array<std::string_view>(
       {"log.retention.hours", "log.retention.minutes", "log.retention.ms", "log.retention.bytes",
        "log.local.retention.ms", "log.local.retention.bytes", "log.cleaner.delete.retention.ms",
+       "log.cleaner.min.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", kCleanupPolicyName,
        "offsets.retention.minutes"});
   if (is_kafka_setting(name) || !foreign_setting_prefix(name).empty()) return {};
   const std::string normalized = with_retention_unit(name);
@@ -159,7 +176,7 @@ std::string_view intended_retention_setting(const std::string& name) {
       nearest = known;
     }
   }
-  return nearest;
+  return nearest.empty() ? setting_for_unknown_limit(normalized) : nearest;
 }
 
 bool ConfigCheck::is_consequence(const std::string& name) const {

@@ -40,8 +40,8 @@ std::string describe_unsupported_entry(const std::string& name, const std::strin
   const std::string_view intended = intended_retention_setting(name);
   const std::string shown = broker::printable_setting_name(name);
   if (!intended.empty()) {
-    return text("{} is not supported; did you mean {}? Give the value in its unit",
-                shown.empty() ? "the entry" : shown, intended);
+    return text("{} is not supported; did you mean {}?{}", shown.empty() ? "the entry" : shown,
+                intended, intended.ends_with(".policy") ? "" : " Give the value in its unit");
   }
   // A line without a value may be part of a password or a key.
   if (value.empty()) return "the entry has no value and is not a supported setting";

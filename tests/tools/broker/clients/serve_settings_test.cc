@@ -52,6 +52,12 @@ TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
       {"log.retention.hour", "log.retention.hours"},
       {"LOG_RETENTION_HOURS", "log.retention.hours"},
       {"log.retention.days", "log.retention.hours"},
+      {"log.retention.months", "log.retention.hours"},
+      {"retention.years", "log.retention.hours"},
+      {"offsets.retention.months", "offsets.retention.minutes"},
+      {"log.retention.period", "log.retention.hours"},
+      {"log.retention.bytes.per.topic", "log.retention.bytes"},
+      {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
       {"log.retention.size", "log.retention.bytes"},
       {"log.retention.gb", "log.retention.bytes"},
       {"log.retention.hr", "log.retention.hours"},
@@ -183,6 +189,23 @@ TEST_F(ServeSettings, ResolveTheVariablesOfKafkasProviders) {
 TEST_F(ServeSettings, NeverTurnAListIntoADirectory) {
   EXPECT_THAT(attempt("", "", "a,/b"), HasSubstr("looks like a list"));
   EXPECT_FALSE(std::filesystem::exists(directory_.path("a,")));
+}
+
+TEST_F(ServeSettings, FailTheCheckWithAMistypedCleanupPolicy) {
+  for (const std::string given : {"cleanup.policy", "log.cleaner.policy", "log.cleanup.polcy",
+                                  "KAFKA_LOG_CLEANUP_POLICY", "log.retention.policy"}) {
+    EXPECT_THAT(attempt(given + "=compact\n", "--check-config", "new"),
+                HasSubstr("did you mean log.cleanup.policy?"));
+  }
+}
+
+TEST_F(ServeSettings, PassTheCheckWithNamesThatLimitNoRetentionOfTheBroker) {
+  EXPECT_THAT(attempt("log.cleanup.policy=compact\nlog.cleaner.min.compaction.lag.ms=1\n"
+                      "log.retention.check.interval=1\nlog.cleanup.interval.mins=1\n"
+                      "audit.log.retention.months=6\njob.cleanup.policy=x\ncleanup.time=1\n"
+                      "confluent.tier.cleanup.policy=x\n",
+                      "--check-config", "new", 0),
+              Not(HasSubstr("did you mean")));
 }
 
 TEST_F(ServeSettings, AreCheckedAllAtOnceAndInOrderOfImportance) {
