@@ -14,6 +14,7 @@ if(ONCELOG_BUILD_TOOLS)
     bug_kinds_test.cc
     causes_test.cc
     incomplete_test.cc
+    modes_test.cc
     recorder_test.cc
     search_test.cc)
   target_link_libraries(oncelog_crash_test_tests PRIVATE oncelog_crash_test oncelog_test_support)

@@ -68,6 +68,7 @@ add_library(oncelog_crash_test STATIC
   system_call_run.cc
   trace/directory.cc
   trace/file_tree.cc
+  trace/owner_access.cc
   trace/sites.cc
   trace/stack.cc
   trace/symbol_names.cc

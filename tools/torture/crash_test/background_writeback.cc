@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "storage/io/unique_fd.h"
-#include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/crash_test/trace/owner_access.h"
 #include "tools/torture/disk/folder.h"
 
 namespace oncelog::crash_test {
@@ -20,9 +20,10 @@ void write_back_randomly(const std::string& work, const std::string& root, sim::
     folder.remove("unrelated");
     return;
   }
-  const Result<std::vector<std::string>> paths = list_directory(work);
-  if (!paths.ok() || paths->empty()) return;
-  const std::string path = work + '/' + (*paths)[random.below(paths->size())];
+  const UnlockedDirectory listed(work);
+  const std::vector<std::string>& paths = listed.paths();
+  if (paths.empty()) return;
+  const std::string path = work + '/' + paths[random.below(paths.size())];
   struct stat status {};
   if (::lstat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return;
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));

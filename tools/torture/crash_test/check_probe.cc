@@ -16,6 +16,7 @@
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
 #include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/crash_test/trace/owner_access.h"
 #include "tools/torture/crash_test/trace/trace.h"
 
 namespace oncelog::crash_test {
@@ -120,6 +121,8 @@ class CheckProbe {
 
  private:
   Status compare_start_and_end() {
+    const UnlockedDirectory start(states_.start().directory);
+    const UnlockedDirectory end(states_.end().directory);
     for (const auto& [path, stamp] : states_.start().entries) {
       const auto later = states_.end().entries.find(path);
       if (later == states_.end().entries.end() || later->second.identity != stamp.identity)
@@ -167,11 +170,17 @@ class CheckProbe {
                ProbeChange change = ProbeChange::kLose) {
     if (has_rejected_) return {};
     ONCELOG_TRY(copy_directory(state.directory, session_.work()));
-    for (const std::string& path : paths)
-      ONCELOG_TRY(change_entry(path, change));
+    ONCELOG_TRY(change_entries(paths, change));
     // An error, such as a program that is missing from the directory, would not pass a run either.
     const Result<Verdict> verdict = session_.check(lines);
     has_rejected_ = !verdict.ok() || !verdict->failure.empty();
+    return {};
+  }
+
+  Status change_entries(const std::vector<std::string>& paths, ProbeChange change) {
+    const UnlockedDirectory unlocked(session_.work());
+    for (const std::string& path : paths)
+      ONCELOG_TRY(change_entry(path, change));
     return {};
   }
 

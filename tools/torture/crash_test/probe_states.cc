@@ -10,6 +10,7 @@
 #include "storage/io/os_error.h"
 #include "tools/torture/crash_test/session.h"
 #include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/crash_test/trace/owner_access.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -18,9 +19,10 @@ constexpr std::size_t kProbeSamplesMax = 4;
 constexpr std::uint64_t kProbeSampleBytesMax = 16U << 20U;
 
 Result<EntryStamps> stamp_entries(const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const std::vector<std::string> paths, list_directory(directory));
+  const UnlockedDirectory unlocked(directory);
+  ONCELOG_TRY(unlocked.status());
   EntryStamps stamps;
-  for (const std::string& path : paths) {
+  for (const std::string& path : unlocked.paths()) {
     const std::string full_path = (directory + '/').append(path);
     struct statx file {};
     if (::statx(AT_FDCWD, full_path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME,

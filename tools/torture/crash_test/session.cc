@@ -12,6 +12,7 @@
 #include "tools/common/shell_word.h"
 #include "tools/common/text.h"
 #include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/crash_test/trace/owner_access.h"
 #include "tools/torture/disk/folder.h"
 #include "tools/torture/disk/stop.h"
 
@@ -52,8 +53,8 @@ Error full_disk_error(const std::string& directory, Method method) {
 
 /// Changes with any name, size or modification time in the directory.
 std::uint64_t fingerprint(const std::string& directory) {
-  Result<std::vector<std::string>> listed = list_directory(directory);
-  std::vector<std::string> paths = listed.ok() ? *listed : std::vector<std::string>();
+  const UnlockedDirectory unlocked(directory);
+  std::vector<std::string> paths = unlocked.paths();
   paths.emplace_back(".");
   std::uint64_t hash = 0;
   for (const std::string& path : paths) {
@@ -96,7 +97,9 @@ Status copy_directory(const std::string& from, const std::string& to) {
   ONCELOG_TRY(remove_directory(to));
   const std::string command =
       "cp -a -- " + tools::shell_word(from + "/.") + ' ' + tools::shell_word(to);
-  return run_to_end(command, {command, "."});
+  const UnlockedDirectory source(from);
+  ONCELOG_TRY(run_to_end(command, {command, "."}));
+  return source.lock_copy(to);
 }
 
 double Session::elapsed() const {

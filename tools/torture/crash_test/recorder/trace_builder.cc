@@ -12,7 +12,7 @@
 #include "storage/io/os_error.h"
 #include "tools/common/text.h"
 #include "tools/torture/crash_test/recorder/tracee.h"
-#include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/crash_test/trace/owner_access.h"
 #include "tools/torture/crash_test/trace/sites.h"
 
 namespace oncelog::crash_test {
@@ -86,16 +86,16 @@ Error unrecorded_change(const std::string& path) {
 }  // namespace
 
 Status TraceBuilder::begin(std::string_view lines) {
-  const std::optional<struct stat> root = status_of(".");
-  if (!root) return os_error(errno, "cannot read", directory_);
+  const UnlockedDirectory real(directory_);
+  ONCELOG_TRY(real.status());
+  const struct stat* const root = real.find(".");
   ids_[{root->st_dev, root->st_ino}] = sim::kRootInode;
   ONCELOG_TRY(add({.kind = OperationKind::kAttributes,
                    .file = sim::kRootInode,
                    .attributes = attributes_of(*root, directory_)},
                   kInitialState));
-  ONCELOG_TRY_ASSIGN(const std::vector<std::string> paths, list_directory(directory_));
-  for (const std::string& path : paths)
-    ONCELOG_TRY(import_entry(path));
+  for (const std::string& path : real.paths())
+    ONCELOG_TRY(import_entry(path, *real.find(path)));
   ONCELOG_TRY(add({OperationKind::kSyncAll}, kInitialState));
   ONCELOG_TRY(add_output(lines));
   trace_.begin = trace_.operations.size();
@@ -114,51 +114,52 @@ Status TraceBuilder::resume(const Trace& killed, std::size_t point) {
   line_begin_ = trace_.output.size();
   for (const Operation& operation : trace_.operations)
     ONCELOG_TRY(tree_.apply(operation));
+  const UnlockedDirectory real(directory_);
+  ONCELOG_TRY(real.status());
   for (const NamedFile& named : tree_.list()) {
-    const std::optional<struct stat> status = status_of(named.path);
-    if (!status) return os_error(errno, "cannot read", absolute(named.path));
+    const struct stat* const status = real.find(named.path);
+    if (status == nullptr) return os_error(ENOENT, "cannot read", absolute(named.path));
     ids_[{status->st_dev, status->st_ino}] = named.file;
   }
   return {};
 }
 
-Status TraceBuilder::import_entry(const std::string& path) {
+Status TraceBuilder::import_entry(const std::string& path, const struct stat& status) {
   const std::string real = absolute(path);
-  const std::optional<struct stat> status = status_of(path);
-  if (!status) return os_error(errno, "cannot read", real);
-  if (ids_.contains({status->st_dev, status->st_ino})) return add_linked(path, kInitialState);
-  ONCELOG_TRY(add_created(real, path, kInitialState));
+  if (const auto id = ids_.find({status.st_dev, status.st_ino}); id != ids_.end())
+    return add({OperationKind::kLink, id->second, path}, kInitialState);
+  ONCELOG_TRY(add_new_file(status, real, path, kInitialState, false));
   std::optional<RecordedFile> file = find(real, real);
-  if (!file || !S_ISREG(status->st_mode)) return {};
+  if (!file || !S_ISREG(status.st_mode)) return {};
   ONCELOG_TRY(open_for_reading(*file, real));
   return add_differences(*file, kInitialState);
 }
 
 Status TraceBuilder::end() {
   ONCELOG_TRY(add_all_stores());
+  const UnlockedDirectory real(directory_);
+  ONCELOG_TRY(real.status());
   std::vector<std::string> recorded;
   for (const NamedFile& named : tree_.list()) {
-    ONCELOG_TRY_ASSIGN(const bool is_equal, matches(named));
+    ONCELOG_TRY_ASSIGN(const bool is_equal, matches(named, real.find(named.path)));
     if (!is_equal) return unrecorded_change(named.path);
     recorded.push_back(named.path);
   }
   std::ranges::sort(recorded);
-  ONCELOG_TRY_ASSIGN(const std::vector<std::string> paths, list_directory(directory_));
-  for (const std::string& path : paths) {
+  for (const std::string& path : real.paths()) {
     if (!std::ranges::binary_search(recorded, path)) return unrecorded_change(path);
   }
   add_patterns_to_sites(trace_);
   return {};
 }
 
-Result<bool> TraceBuilder::matches(const NamedFile& named) {
-  const std::string real = absolute(named.path);
-  const std::optional<struct stat> status = status_of(named.path);
+Result<bool> TraceBuilder::matches(const NamedFile& named, const struct stat* status) {
   constexpr mode_t kCompared = S_IFMT | ACCESSPERMS;  // a write clears the set-user-ID bit
-  if (!status || ((status->st_mode ^ tree_.attributes(named.file).mode) & kCompared) != 0)
+  if (status == nullptr || ((status->st_mode ^ tree_.attributes(named.file).mode) & kCompared) != 0)
     return false;
   RecordedFile file{named.file, named.path};
-  if (!S_ISREG(status->st_mode) || !open_for_reading(file, real).ok()) return true;
+  if (!S_ISREG(status->st_mode)) return true;
+  ONCELOG_TRY(open_for_reading(file, absolute(named.path)));
   const std::size_t operations = trace_.operations.size();
   ONCELOG_TRY(add_differences(file, kInitialState));
   return trace_.operations.size() == operations;
@@ -197,7 +198,8 @@ std::optional<RecordedFile> TraceBuilder::find(const std::string& link,
 }
 
 Status TraceBuilder::open_for_reading(RecordedFile& file, const std::string& link) {
-  file.reader = std::make_shared<UniqueFd>(::open(link.c_str(), O_RDONLY | O_CLOEXEC));
+  // The tracer runs no chmod of the workload concurrently with this call.
+  file.reader = std::make_shared<UniqueFd>(open_as_owner(link));
   if (file.reader->valid()) return {};
   return os_error(errno, "cannot read a file of the workload", file.path);
 }
@@ -261,6 +263,12 @@ Status TraceBuilder::add_created(const std::string& link, const std::string& pat
   if ((path.empty() ? ::stat(link.c_str(), &status) : ::lstat(link.c_str(), &status)) != 0 ||
       S_ISSOCK(status.st_mode))
     return {};
+  return add_new_file(status, link, path, origin, is_exclusive);
+}
+
+Status TraceBuilder::add_new_file(const struct stat& status, const std::string& link,
+                                  const std::string& path, const Origin& origin,
+                                  bool is_exclusive) {
   if (S_ISBLK(status.st_mode) || S_ISCHR(status.st_mode))
     return make_error(ErrorCode::kUnsupported, "cannot record a device file").at(path);
   ONCELOG_TRY(add({.kind = OperationKind::kCreate,

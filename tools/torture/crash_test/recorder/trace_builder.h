@@ -103,9 +103,12 @@ class TraceBuilder {
   };
 
   std::string absolute(const std::string& relative_path) const;
-  Status import_entry(const std::string& path);
+  Status import_entry(const std::string& path, const struct stat& status);
+  Status add_new_file(const struct stat& status, const std::string& link, const std::string& path,
+                      const Origin& origin, bool is_exclusive);
   void rename_mapped_file(const std::string& new_path);
-  Result<bool> matches(const NamedFile& named);
+  /// `status` is that of the real file, or null if that is missing.
+  Result<bool> matches(const NamedFile& named, const struct stat* status);
 
   const std::string directory_;
   const std::size_t bytes_max_;

@@ -9,9 +9,11 @@
 #include <cerrno>
 #include <filesystem>
 #include <map>
+#include <vector>
 
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
+#include "tools/torture/crash_test/trace/owner_access.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -43,15 +45,6 @@ bool set_attributes(const Attributes& attributes, const std::string& path) {
   return S_ISLNK(attributes.mode) || ::chmod(path.c_str(), attributes.mode & ALLPERMS) == 0;
 }
 
-void make_directories_writable(const std::filesystem::path& directory) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  if (!fs::is_directory(fs::symlink_status(directory, error))) return;
-  fs::permissions(directory, fs::perms::owner_all, fs::perm_options::add, error);
-  for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error))
-    make_directories_writable(it->path());
-}
-
 }  // namespace
 
 Status write_directory(const FileTree& tree, const std::string& directory) {
@@ -74,24 +67,11 @@ Status write_directory(const FileTree& tree, const std::string& directory) {
   return {};
 }
 
-Result<std::vector<std::string>> list_directory(const std::string& directory) {
-  std::vector<std::string> paths;
-  std::error_code error;
-  for (std::filesystem::recursive_directory_iterator it(directory, error), end; !error && it != end;
-       it.increment(error)) {
-    if (!std::filesystem::is_socket(it->symlink_status(error)))
-      paths.push_back(it->path().lexically_relative(directory));
-  }
-  if (error) return os_error(error.value(), "cannot list", directory);
-  std::ranges::sort(paths);
-  return paths;
-}
-
 Status remove_directory(const std::string& directory) {
   std::error_code error;
   std::filesystem::remove_all(directory, error);
   if (error) {
-    make_directories_writable(directory);
+    const UnlockedDirectory unlocked(directory);
     std::filesystem::remove_all(directory, error);
   }
   return error ? os_error(error.value(), "cannot remove", directory) : Status();
