@@ -2,16 +2,19 @@
 # Plants causes of slow appends, and counts the reports that name each one first:
 #   planted_causes.sh PROGRAM [RUNS [CASE...]]
 #
-# The cases are stopped, hog, disk, background and calm. The last three use a slow disk, which needs
-# root. Needs jq and an idle machine. Exits with 1 if a case is right in under nine runs of ten.
+# The cases are stopped, hog, cpu_limit, io_limit, disk, background and calm. All but the first two
+# need root: the limits for a control group, and the last four for a slow disk. Needs jq and an idle
+# machine. Exits with 1 if a case is right in under nine runs of ten.
 set -euo pipefail
 program=$(command -v "${1:?usage: planted_causes.sh PROGRAM [RUNS [CASE...]]}")
 runs=${2:-10}
 cases=("${@:3}")
-[[ ${#cases[@]} -gt 0 ]] || cases=(stopped hog disk background calm)
+[[ ${#cases[@]} -gt 0 ]] || cases=(stopped hog cpu_limit io_limit disk background calm)
 # On one CPU, a host's CPU quota adds fewer stalls of its own.
 cpu=$(awk -F '[^0-9]+' '/^Cpus_allowed_list/ { print $NF }' /proc/self/status)
-export program cpu
+group=oncelog-planted-$$
+export program cpu group
+trap 'rmdir /sys/fs/cgroup/{,cpu/,blkio/}"$group" 2>/dev/null || true' EXIT
 
 append() {
   exec taskset -c "$cpu" "$program" bench append --warm-up 0.5 --seconds 2.5 --json "$@"
@@ -48,13 +51,42 @@ append_with_neighbour() {
   done
   wait $!
 }
-export -f append append_with_neighbour
+
+# join_group CONTROLLER FILE_1 LIMIT_1 FILE_2 LIMIT_2: moves this shell into a control group with
+# the limit of version 1 or 2.
+join_group() {
+  local directory=/sys/fs/cgroup/$1/$group file=$2 limit=$3
+  [[ -d /sys/fs/cgroup/$1 ]] || directory=/sys/fs/cgroup/$group file=$4 limit=$5
+  if ! { mkdir -p "$directory" && echo "$limit" >"$directory/$file" && echo "$BASHPID" >"$directory/cgroup.procs"; }; then
+    echo "cannot set $directory/$file; this needs root and an enabled controller" >&2
+    exit 2
+  fi
+}
+
+# A process of the lowest priority uses up the group's half of a CPU, however fast the machine is.
+plant_cpu_limit() (
+  join_group cpu cpu.cfs_quota_us 50000 cpu.max '50000 100000'
+  timeout 10 taskset -c "$cpu" chrt --idle 0 sh -c 'while :; do :; done' >/dev/null &
+  trap 'kill $! && wait' EXIT
+  (append --rate 1000)
+)
+
+# shellcheck disable=SC2317  # called through on_slow_disk
+append_with_io_limit() {
+  local device
+  device=$(mountpoint --fs-devno "$TMPDIR")
+  join_group blkio blkio.throttle.write_iops_device "$device 200" io.max "$device wiops=200"
+  append --rate 500
+}
+export -f append append_with_neighbour append_with_io_limit join_group
 
 # plant CASE: prints the report.
 plant() {
   case $1 in
     stopped) plant_stopped ;;
     hog) plant_hog ;;
+    cpu_limit) plant_cpu_limit ;;
+    io_limit) on_slow_disk append_with_io_limit ;;
     disk) on_slow_disk append_with_neighbour ;;
     # Where requests are scarce, oncelog writes large pieces, each as long as many commits.
     background) on_slow_disk 'append --rate 200 --record-bytes 8192' --mb-per-second 20 --iops 400 ;;
@@ -62,7 +94,8 @@ plant() {
   esac
 }
 
-declare -A expected=([stopped]=paused [hog]=cpu_wait [disk]=device [background]=background_ [calm]=none)
+declare -A expected=([stopped]=paused [hog]=cpu_wait [cpu_limit]=throttled [io_limit]=io_limit
+  [disk]=device [background]=background_ [calm]=none)
 status=0
 for name in "${cases[@]}"; do
   wanted=${expected[$name]:?is not a case}

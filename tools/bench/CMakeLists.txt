@@ -30,6 +30,7 @@ add_library(oncelog_bench_base STATIC
   report/tail_text.cc
   report/workload.cc
   stalls/attribution.cc
+  stalls/control_groups.cc
   stalls/machine_probe.cc
   stalls/observer.cc
   stalls/stall.cc

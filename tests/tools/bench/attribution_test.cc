@@ -47,6 +47,19 @@ class BenchAttribution : public ::testing::Test {
       all.push_back(&stall(i * 170 + 7, 5));
     return all;
   }
+  /// Twenty stalls of 12 to 69 ms that end in phase, each with a slow sync.
+  std::vector<Window*> slow_syncs_in_phase() {
+    std::vector<Window*> all;
+    for (std::int64_t i = 1; i <= 20; ++i) {
+      all.push_back(&stall(i * 200 + 37, 9 + 3 * i));
+      all.back()->longest_sync_ns = (9 + 3 * i) * kMilli;
+    }
+    return all;
+  }
+  void use_io_limit(std::int64_t percent) {
+    for (Window& window : windows_)
+      window.io_limit_ns = percent * kMilli / 10;
+  }
   /// Each cause with its number of stalls.
   std::string causes() const {
     std::string out;
@@ -168,6 +181,68 @@ TEST_F(BenchAttribution, RecognisesAQuotaWithStallsOfOneLengthByItsStealTime) {
     stall(i * 100 + 37, 8).stolen_ns = 10 * kMilli;
 
   EXPECT_EQ(causes(), "periodic 20");
+}
+
+TEST_F(BenchAttribution, RecognisesAQuotaThatDelaysTheObserverAndTheSyncs) {
+  for (Window* const window : slow_syncs_in_phase())
+    window->paused_ns = window->longest_sync_ns - 5 * kMilli;
+
+  EXPECT_EQ(causes(), "periodic 20");
+}
+
+TEST_F(BenchAttribution, RecognisesAQuotaWhoseSlowSyncsAreTooShortForTheObserver) {
+  for (std::int64_t i = 1; i <= 20; ++i)
+    stall(i * 200 + 37, 6 + i % 9).longest_sync_ns = 6 * kMilli;
+
+  EXPECT_EQ(causes(), "periodic 20");
+}
+
+TEST_F(BenchAttribution, DoesNotBlameTheMachineForSlowSyncsWhileTheObserverRuns) {
+  slow_syncs_in_phase();
+
+  EXPECT_EQ(causes(), "device 17, unexplained 3");
+}
+
+TEST_F(BenchAttribution, NamesAnIoLimitOnlyIfItWasReached) {
+  slow_syncs_in_phase();
+  use_io_limit(70);
+  EXPECT_EQ(causes(), "device 17, unexplained 3");
+
+  use_io_limit(100);
+  EXPECT_EQ(causes(), "io_limit 20");
+}
+
+TEST_F(BenchAttribution, NamesAnIoLimitThatABurstReachedBeforeTheStall) {
+  stall(1005, 40).longest_sync_ns = 40 * kMilli;
+  windows()[92].io_limit_ns = 100 * kMilli;
+
+  EXPECT_EQ(causes(), "io_limit 1");
+}
+
+TEST_F(BenchAttribution, PrefersOtherEvidenceToAReachedIoLimit) {
+  use_io_limit(100);
+  windows()[0].longest_sync_ns = kMilli / 10;
+  Window& window = stall(1005, 200);
+  EXPECT_EQ(causes(), "unexplained 1");
+
+  window.longest_sync_ns = 200 * kMilli;
+  window.device_ns = 200 * kMilli;
+  EXPECT_EQ(causes(), "device 1");
+
+  window.device_ns = 0;
+  window.paused_ns = 200 * kMilli;
+  EXPECT_EQ(causes(), "paused 1");
+}
+
+TEST_F(BenchAttribution, NamesACpuLimitThatCalmWindowsReachTooIfItHeldUpTheThreads) {
+  for (Window& window : windows())
+    window.throttled_ns = 8 * kMilli;
+  Window& window = stall(1005, 200);
+  window.device_ns = 200 * kMilli;
+  EXPECT_EQ(causes(), "device 1");
+
+  window.cpu_wait_ns = 160 * kMilli;
+  EXPECT_EQ(causes(), "throttled 1");
 }
 
 TEST_F(BenchAttribution, NamesSegmentWritesThatBypassTheScheduler) {

@@ -1,9 +1,11 @@
 // The causes of the tail in text, in JSON and on the page in a browser.
 #include <unistd.h>
 
+#include <cstdint>
 #include <cstdlib>
 #include <fstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -54,6 +56,80 @@ TEST(BenchTailReport, MentionsAConstantWaitForACpuAlthoughItMakesNoTail) {
   const std::string finding = tail_verdict({summarize("appends", result)}).finding;
 
   EXPECT_TRUE(finding.starts_with("No tail") && finding.ends_with("80% of the run.")) << finding;
+}
+
+Series series_with(Tail tail, std::int64_t rate = 1000) {
+  LoadResult result = steady_second(rate, 1000, 200);
+  result.tail = std::move(tail);
+  return summarize("appends", result);
+}
+
+TailCause cause_with(const std::string& name, double percent) {
+  return {.name = name, .total_us = 1000 * percent, .max_us = 100 * percent};
+}
+
+TEST(BenchTailReport, LeadsWithSmallerCausesThatHaveMostOfTheTimeTogether) {
+  const TailVerdict verdict = tail_verdict({series_with(
+      {1000,
+       {cause_with("unexplained", 34), cause_with("steal", 25), cause_with("paused", 21),
+        cause_with("cpu_wait", 15), cause_with("device", 5)}})});
+
+  EXPECT_EQ(
+      verdict.finding,
+      "In appends at 1000 per second, 25% of the time of slow operations (1.00 ms or more) "
+      "coincided with a machine paused by its hypervisor (steal time), 21% with a paused "
+      "process or machine, and 15% with a wait for a CPU; the slowest, 3.40 ms, is unexplained.");
+  EXPECT_EQ(verdict.next_step, "Repeat on a machine with dedicated CPUs.");
+}
+
+TEST(BenchTailReport, SaysUnexplainedIfThatIsMostOfTheTime) {
+  const TailVerdict verdict = tail_verdict({series_with(
+      {1000, {cause_with("unexplained", 55), cause_with("steal", 25), cause_with("paused", 20)}})});
+
+  EXPECT_TRUE(verdict.finding.ends_with("(1.00 ms or more) is unexplained.")) << verdict.finding;
+}
+
+TEST(BenchTailReport, NamesTheCpuLimitOfASavedRunInPlaceOfItsWaitForACpu) {
+  Report report;
+  report.series = {
+      series_with({.cpu_wait_share = 0.8, .limits = {{"throttled", "0.1 CPUs", 0.9}}})};
+  const Result<Report> saved = parse_report(to_text(with_report(Json::object(), report)));
+  ASSERT_OK(saved);
+
+  const TailVerdict verdict = tail_verdict(saved->series);
+
+  EXPECT_TRUE(verdict.finding.ends_with(
+      ". The control group reached its CPU limit of 0.1 CPUs in 90% of its periods."))
+      << verdict.finding;
+  EXPECT_TRUE(verdict.next_step.starts_with("Raise the container's CPU limit"));
+}
+
+TEST(BenchTailReport, ReadsARunThatWasSavedWithoutLimits) {
+  std::string saved = saved_run_with_tail();
+  saved.insert(saved.find("limits_reached"), "no_");
+
+  const Result<Report> report = parse_report(saved);
+
+  ASSERT_OK(report);
+  EXPECT_TRUE(report->series.front().tail->limits.empty());
+}
+
+TEST(BenchTailReport, KeepsTheNextStepOfAnotherCauseUnderAReachedLimit) {
+  const TailVerdict verdict = tail_verdict({series_with(
+      {.causes = {cause_with("device", 100)}, .limits = {{"throttled", "2 CPUs", 0.3}}})});
+
+  EXPECT_TRUE(verdict.next_step.starts_with("Look for other users of the disk"));
+}
+
+TEST(BenchTailReport, NamesTheIoLimitThatSaturatedARate) {
+  const Series saturated = series_with({.limits = {{"io_limit", "9 writes per second", 1}}}, 5000);
+  EXPECT_TRUE(tail_verdict({saturated}).next_step.starts_with("Raise the container's limit"));
+
+  const std::string finding = tail_verdict({series_with({}), saturated}).finding;
+  EXPECT_TRUE(
+      finding.ends_with("In appends at 5000 per second, the control group used 100% of its I/O "
+                        "limit of 9 writes per second."))
+      << finding;
 }
 
 TEST(BenchTailReport, RejectsAnInvalidCause) {

@@ -22,11 +22,22 @@ void Tail::add(const TailCause& more, double start_s) {
   std::ranges::sort(causes, std::greater(), &TailCause::total_us);
 }
 
+void Tail::add_limit(const ReachedLimit& more) {
+  const auto found = std::ranges::find(limits, more.cause, &ReachedLimit::cause);
+  if (found == limits.end()) {
+    limits.push_back(more);
+  } else if (more.share > found->share) {
+    *found = more;
+  }
+}
+
 void Tail::add_round(const Tail& round, double start_s) {
   slow_from_us = slow_from_us > 0 ? std::min(slow_from_us, round.slow_from_us) : round.slow_from_us;
   cpu_wait_share = std::max(cpu_wait_share, round.cpu_wait_share);
   for (const TailCause& cause : round.causes)
     add(cause, start_s);
+  for (const ReachedLimit& limit : round.limits)
+    add_limit(limit);
   for (const std::string& evidence : round.unobserved) {
     if (std::ranges::count(unobserved, evidence) == 0) unobserved.push_back(evidence);
   }

@@ -52,10 +52,15 @@ Json tail_json(const Tail& tail) {
                               {"max_us", cause.max_us},
                               {"over_time_us", points_json(cause.marks)}}));
   }
+  Json limits = Json::array();
+  for (const ReachedLimit& limit : tail.limits)
+    limits.push(
+        Json::object({{"cause", limit.cause}, {"limit", limit.value}, {"share", limit.share}}));
   return Json::object({{"slow_from_us", tail.slow_from_us},
                        {"cpu_wait_share", tail.cpu_wait_share},
                        {"causes", std::move(causes)},
-                       {"unobserved", Json::array_of(tail.unobserved)}});
+                       {"unobserved", Json::array_of(tail.unobserved)},
+                       {"limits_reached", std::move(limits)}});
 }
 
 Json series_json(const Series& series) {
@@ -144,6 +149,13 @@ Result<Tail> parse_tail(const Json& value, const std::string& path) {
   }
   for (const Json& item : value["unobserved"].items())
     tail.unobserved.emplace_back(item.as_string());
+  for (const Json& item : value["limits_reached"].items()) {  // absent before 0.1.9
+    ONCELOG_TRY_ASSIGN(
+        const double share,
+        parse_figure(item["share"], text("{}.limits_reached[{}].share", path, tail.limits.size())));
+    tail.limits.push_back(
+        {std::string(item["cause"].as_string()), std::string(item["limit"].as_string()), share});
+  }
   return tail;
 }
 

@@ -25,8 +25,10 @@ constexpr std::string_view kUnexplainedStep =
     "Repeat with more --seconds on an idle machine; if the tail remains, trace it with `perf "
     "sched` or `blktrace`.";
 constexpr auto kCauseWordings = std::to_array<CauseWording>(
-    {{"throttled", "throttling by the control group's CPU limit",
+    {{kCpuLimitCause, "throttling by the control group's CPU limit",
       "Raise the container's CPU limit (cpu.max or cpu.cfs_quota_us), or give it whole CPUs."},
+     {kIoLimitCause, "throttling by the control group's I/O limit",
+      "Raise the container's limit for the disk (io.max or blkio.throttle.*), or lower the rate."},
      {"periodic", "a periodic stall of the machine, every 100 ms",
       "A host's CPU quota looks like this; repeat on fewer CPUs, as with `taskset -c 0`, or on a "
       "dedicated machine."},
@@ -66,9 +68,27 @@ std::string coincidence_text(const TailCause& cause) {
                                      : text("coincided with {}", cause_text(cause.name));
 }
 
+std::string subject_text(const Series& series) {
+  return series.rate > 0 ? text("{} at {} per second", series.name, series.rate) : series.name;
+}
+
+/// The fewest explained causes that have most of the time together, or else the largest row. One
+/// shortage often appears as several causes, each of which is smaller than "unexplained".
+std::vector<const TailCause*> leading_causes(const Tail& tail) {
+  std::vector<const TailCause*> leading;
+  double leading_us = 0;
+  for (const TailCause& cause : tail.causes) {
+    if (cause.name == "unexplained") continue;
+    leading.push_back(&cause);
+    leading_us += cause.total_us;
+    if (2 * leading_us > slow_time_us(tail)) return leading;
+  }
+  if (tail.causes.empty()) return {};
+  return {&tail.causes.front()};
+}
+
 TailVerdict verdict_on(const Series& series, const Tail& tail) {
-  const std::string subject =
-      series.rate > 0 ? text("{} at {} per second", series.name, series.rate) : series.name;
+  const std::string subject = subject_text(series);
   const std::string slow = duration_text(tail.slow_from_us);
   if (tail.causes.empty() && series.saturated()) {
     return {text("The latency of {} is that of a growing backlog.", subject),
@@ -79,15 +99,55 @@ TailVerdict verdict_on(const Series& series, const Tail& tail) {
         text("No tail to explain in {}: few operations or none took {} or more.", subject, slow),
         "Raise --seconds to catch rarer stalls, or raise the load."};
   }
-  const TailCause& first = tail.causes.front();
+  const std::vector<const TailCause*> leading = leading_causes(tail);
+  const TailCause& first = *leading.front();
   const TailCause& worst = *std::ranges::max_element(tail.causes, {}, &TailCause::max_us);
   std::string finding = text("In {}, {} of the time of slow operations ({} or more) {}", subject,
                              share_text(first, tail), slow, coincidence_text(first));
+  for (std::size_t i = 1; i < leading.size(); ++i) {
+    finding += text(", {}{} with {}", i + 1 == leading.size() ? "and " : "",
+                    share_text(*leading[i], tail), cause_text(leading[i]->name));
+  }
   if (&worst != &first)
     finding += text("; the slowest, {}, {}", duration_text(worst.max_us), coincidence_text(worst));
   for (std::size_t i = 0; i < tail.unobserved.size(); ++i)
     finding += text("{}{}", i == 0 ? ". Not observed: " : "; ", tail.unobserved[i]);
   return {finding + '.', std::string(next_step_for(first.name))};
+}
+
+const ReachedLimit* limit_of(const Series& series, std::string_view cause) {
+  if (!series.tail) return nullptr;
+  const auto found = std::ranges::find(series.tail->limits, cause, &ReachedLimit::cause);
+  return found == series.tail->limits.end() ? nullptr : &*found;
+}
+
+/// A sentence about the limit, if any series reached it. In a sweep, often only the saturated rates
+/// do.
+std::string reached_limit_text(const std::vector<Series>& all, const Series& chosen,
+                               std::string_view cause) {
+  const auto reached = [cause](const Series& one) { return limit_of(one, cause) != nullptr; };
+  const auto first = std::ranges::find_if(all, reached);
+  if (first == all.end()) return {};
+  const ReachedLimit& limit = *limit_of(reached(chosen) ? chosen : *first, cause);
+  const std::string subject = reached(chosen) ? "The" : text("In {}, the", subject_text(*first));
+  if (cause == kCpuLimitCause) {
+    return text(" {} control group reached its CPU limit of {} in {:.0f}% of its periods.", subject,
+                limit.value, 100 * limit.share);
+  }
+  return text(" {} control group used {:.0f}% of its I/O limit of {}.", subject, 100 * limit.share,
+              limit.value);
+}
+
+/// The cause that delayed the whole run, unless the tail has a better one. Otherwise empty.
+std::string_view constant_cause(const Series& series, bool waits_for_cpu) {
+  const std::vector<const TailCause*> leading = leading_causes(*series.tail);
+  const std::string_view name =
+      leading.empty() ? "unexplained" : std::string_view(leading.front()->name);
+  const bool is_unexplained = name == "unexplained";
+  if (limit_of(series, kCpuLimitCause) != nullptr && (is_unexplained || name == "cpu_wait"))
+    return kCpuLimitCause;
+  if (limit_of(series, kIoLimitCause) != nullptr && is_unexplained) return kIoLimitCause;
+  return waits_for_cpu && is_unexplained ? "cpu_wait" : "";
 }
 
 }  // namespace
@@ -125,12 +185,18 @@ TailVerdict tail_verdict(const std::vector<Series>& all) {
   if (chosen == all.end() || !chosen->tail) return {};
   const Tail& tail = *chosen->tail;
   TailVerdict verdict = verdict_on(*chosen, tail);
-  if (tail.cpu_wait_share < 0.5) return verdict;
-  verdict.finding +=
-      text(" The median includes a wait for a CPU: threads waited for {:.0f}% of the run.",
-           100 * tail.cpu_wait_share);
-  if (tail.causes.empty() || tail.causes.front().name == "unexplained")
-    verdict.next_step = next_step_for("cpu_wait");
+  for (const std::string_view cause : {kCpuLimitCause, kIoLimitCause})
+    verdict.finding += reached_limit_text(all, *chosen, cause);
+  // The kernel may count throttled time as a wait for a CPU.
+  const bool waits_for_cpu =
+      tail.cpu_wait_share >= 0.5 && limit_of(*chosen, kCpuLimitCause) == nullptr;
+  if (waits_for_cpu) {
+    verdict.finding +=
+        text(" The median includes a wait for a CPU: threads waited for {:.0f}% of the run.",
+             100 * tail.cpu_wait_share);
+  }
+  if (const std::string_view cause = constant_cause(*chosen, waits_for_cpu); !cause.empty())
+    verdict.next_step = next_step_for(cause);
   return verdict;
 }
 

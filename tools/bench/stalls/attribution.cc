@@ -1,4 +1,25 @@
-// Compares the evidence during each stall with that of the calm windows.
+// Gives each stall the first cause whose evidence fits it.
+//
+// The observer divides a run into windows of about 10 ms, and notes the evidence in each, such as
+// the time that threads waited for a CPU. Slow operations that overlap form a stall. Windows
+// without one are calm, and give each kind of evidence its base rate. There are four tests:
+//
+// - Lost time must exceed its base rate by half of the stall's delay, and that must be rare in calm
+//   windows.
+// - Background work has no duration, so it must coincide with many more stalls than chance
+// predicts.
+// - A host's CPU quota has no counter, so many stalls must end at the same point of its period.
+// - A control group's limit can be reached all the time, so it needs no base rate. It must have
+//   been reached during the stall, and the stall must show its symptoms.
+//
+// A cause also produces the symptoms of others, so `blame_causes` tests them in a fixed order. A
+// stall that passes no test is unexplained, because a wrong cause is worse than none.
+//
+// Example: the usual append takes 0.2 ms. One takes 40 ms and spans five windows, so a cause must
+// cover 19.9 ms. In those windows a thread waited 3 ms for a CPU, which is too little. The device's
+// requests took 48 ms, against 2 ms in the mean calm window: an excess of 38 ms. No calm window has
+// an excess of 19.9 ms, so the stall's cause is "device". If one in five had, five windows would
+// show it by chance in two cases of three, and the stall would be unexplained.
 #include "tools/bench/stalls/attribution.h"
 
 #include <algorithm>
@@ -131,6 +152,68 @@ void blame_background(std::span<const Window> windows, Stalls& stalls) {
   }
 }
 
+std::int64_t sum_during(const Stall& stall, std::int64_t Window::*time_ns) {
+  std::int64_t sum_ns = 0;
+  for (const Window& window : stall.windows)
+    sum_ns += window.*time_ns;
+  return sum_ns;
+}
+
+bool lasts_half_of(const Stall& stall, std::int64_t Window::*time_ns) {
+  return 2 * sum_during(stall, time_ns) >= stall.latency_ns;
+}
+
+/// Depending on the kernel, a throttled thread seems to wait for a CPU or to be paused.
+bool threads_were_held_up(const Stall& stall) {
+  return lasts_half_of(stall, &Window::cpu_wait_ns) || lasts_half_of(stall, &Window::paused_ns);
+}
+
+void blame_cpu_limit(std::int64_t usual_ns, Stalls& stalls) {
+  blame_lost_time(std::string(kCpuLimitCause), &Window::throttled_ns, usual_ns, stalls);
+  for (Stall& stall : stalls.all) {
+    if (lasts_half_of(stall, &Window::throttled_ns) && threads_were_held_up(stall))
+      stall.cause = kCpuLimitCause;
+  }
+}
+
+/// Linux grants I/O in slices, and a group that has used its share waits for the next slice.
+bool reached_io_limit(std::span<const Window> windows, const Stall& stall) {
+  constexpr std::int64_t kSliceNs = 100'000'000;
+  const std::int64_t span_ns = std::max(stall.latency_ns, kSliceNs);
+  std::int64_t used_ns = 0;
+  for (auto window = std::ranges::upper_bound(windows, stall.end_ns - span_ns, {}, &Window::end_ns);
+       window != windows.end() && window->begin_ns < stall.end_ns; ++window)
+    used_ns += window->io_limit_ns;
+  return static_cast<double>(used_ns) >= kIoLimitReachedShare * static_cast<double>(span_ns);
+}
+
+/// A throttled request waits before it reaches the device. So a sync is slow, although the threads
+/// run and the device's requests are as fast as usual.
+void blame_io_limit(std::span<const Window> windows, Stalls& stalls) {
+  const bool has_syncs =
+      std::ranges::any_of(windows, [](const Window& one) { return one.longest_sync_ns > 0; });
+  const Evidence device([](const Window& one) { return one.device_ns.value_or(0); }, stalls.calm);
+  for (Stall& stall : stalls.all) {
+    if (!stall.cause.empty() || !reached_io_limit(windows, stall)) continue;
+    if (has_syncs && !lasts_half_of(stall, &Window::longest_sync_ns)) continue;
+    if (threads_were_held_up(stall) || lasts_half_of(stall, &Window::stolen_ns)) continue;
+    if (2 * device.excess_in(stall) < static_cast<double>(stall.latency_ns))
+      stall.cause = kIoLimitCause;
+  }
+}
+
+/// Whether a sync was slow while the observer woke on time. The observer can sleep through a short
+/// stall, so this needs windows that are entirely within it.
+bool only_storage_stalled(const Stall& stall) {
+  std::int64_t running_ns = 0;
+  for (const Window& window : stall.windows) {
+    if (window.begin_ns >= stall.end_ns - stall.latency_ns && window.end_ns <= stall.end_ns)
+      running_ns += window.end_ns - window.begin_ns - window.paused_ns;
+  }
+  return 2 * running_ns >= stall.latency_ns && lasts_half_of(stall, &Window::longest_sync_ns) &&
+         !lasts_half_of(stall, &Window::stolen_ns) && !lasts_half_of(stall, &Window::paused_ns);
+}
+
 constexpr std::int64_t kQuotaPeriodNs = 100'000'000;  // Linux's default
 constexpr std::int64_t kPhaseToleranceNs = 1'000'000;
 
@@ -154,9 +237,14 @@ Coincidences stalls_in_phase(Stalls& stalls, bool by_end) {
 }
 
 /// A quota runs out at any time, and is refilled on the period. Work on a timer begins on it, and
-/// causes no steal time.
+/// causes no steal time. An I/O limit has the same period, even one that the process cannot see.
 void blame_period(Stalls& stalls) {
-  const Coincidences ending = stalls_in_phase(stalls, true);
+  Coincidences ending = stalls_in_phase(stalls, true);
+  std::int64_t storage_lead_ns = 0;
+  for (const Stall* const stall : ending.stalls)
+    storage_lead_ns += only_storage_stalled(*stall) ? stall->latency_ns : -stall->latency_ns;
+  if (storage_lead_ns > 0) return;  // the short stalls of this phase have the same cause
+  std::erase_if(ending.stalls, [](const Stall* stall) { return only_storage_stalled(*stall); });
   const std::size_t count = ending.stalls.size();
   const Evidence steal(&Window::stolen_ns, stalls.calm);
   double unstolen_ns = 0;  // of half of their time
@@ -178,7 +266,8 @@ std::int64_t device_time_ns(const Window& window) {
 /// Each cause also produces the symptoms of later ones: a pause makes a sync look slow, too.
 void blame_causes(std::span<const Window> windows, std::int64_t usual_ns, Stalls& stalls) {
   constexpr std::size_t kCalmWindowsMin = 10;
-  blame_lost_time("throttled", &Window::throttled_ns, usual_ns, stalls);
+  blame_cpu_limit(usual_ns, stalls);
+  blame_io_limit(windows, stalls);
   blame_period(stalls);
   blame_lost_time("steal", &Window::stolen_ns, usual_ns, stalls);
   blame_lost_time("paused", &Window::paused_ns, usual_ns, stalls);

@@ -2,14 +2,15 @@
 #include "tools/bench/stalls/machine_probe.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "tools/bench/host/device_counters.h"
@@ -59,33 +60,22 @@ std::optional<std::int64_t> parse_request_time(std::string_view stat) {
   return reads && writes ? std::optional(*reads + *writes) : std::nullopt;
 }
 
-/// The process's groups of both versions and their ancestors, any of which may have the limit. In a
-/// container, the mount point itself is often the process's group.
-std::vector<std::string> cpu_group_directories(const std::string& root) {
-  std::vector<std::string> directories;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  for (std::string id, controllers, path; std::getline(groups, id, ':') &&
-                                          std::getline(groups, controllers, ':') &&
-                                          std::getline(groups, path);) {
-    if (!controllers.empty() && text(",{},", controllers).find(",cpu,") == std::string::npos)
-      continue;
-    const std::string mount = text("{}/sys/fs/cgroup/{}", root, controllers);
-    for (; path.size() > 1 && path.front() == '/'; path.erase(path.rfind('/')))
-      directories.push_back(mount + path);
-    directories.push_back(mount);
-  }
-  return directories;
+/// MAJOR:MINOR of the directory's file system, or empty.
+std::string device_number_of(const std::string& directory) {
+  struct stat status {};
+  if (::stat(directory.c_str(), &status) != 0) return {};
+  return text("{}:{}", major(status.st_dev), minor(status.st_dev));
 }
 
 }  // namespace
 
 MachineProbe::Counter::Counter(const std::string& path, Parser parse)
-    : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)), parse_(parse) {
+    : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)), parse_(std::move(parse)) {
   growth();
 }
 
 std::int64_t MachineProbe::Counter::growth() {
-  std::array<char, 512> contents{};
+  std::array<char, 8192> contents{};  // a control group's I/O counters have lines for each disk
   const ::ssize_t bytes =
       file_.valid() ? ::pread(file_.get(), contents.data(), contents.size(), 0) : 0;
   const std::optional<std::int64_t> before = last_;
@@ -99,9 +89,15 @@ MachineProbe::MachineProbe(const std::string& directory, std::string root)
       device_(root_ + device_counters_path(directory), parse_request_time),
       own_wait_(root_ + "/proc/thread-self/schedstat", parse_cpu_wait),
       written_(root_ + "/proc/self/io", parse_written_bytes) {
-  for (const std::string& group : cpu_group_directories(root_)) {
+  for (const std::string& group : group_directories(root_, "cpu")) {
     Counter throttled(group + "/cpu.stat", parse_throttled);
     if (throttled.exists()) control_groups_.push_back(std::move(throttled));
+  }
+  for (const GroupLimit& limit : find_group_limits(root_, device_number_of(directory))) {
+    const auto parse = [line = limit.line, key = limit.key](std::string_view contents) {
+      return scaled_field(group_field(contents, line, key), 0, 1);
+    };
+    limits_.push_back({limit, Counter(limit.path, parse)});
   }
 }
 
@@ -129,6 +125,32 @@ void MachineProbe::sample(std::int64_t overdue_ns, Window& window) {
     window.throttled_ns = std::max(window.throttled_ns, group.growth());
   for (auto& [id, wait] : thread_waits_)
     window.cpu_wait_ns = std::max(window.cpu_wait_ns, wait.growth());
+  sample_limits(window);
+}
+
+void MachineProbe::sample_limits(Window& window) {
+  constexpr double kUsedNsMax = 1e15;  // so that sums over windows cannot overflow
+  const bool is_measured = window.end_ns > 0;
+  if (is_measured) measured_ns_ += window.end_ns - window.begin_ns;
+  for (WatchedLimit& watched : limits_) {
+    const double used_ns = std::min(
+        static_cast<double>(watched.counter.growth()) * watched.limit.ns_per_count, kUsedNsMax);
+    if (is_measured) watched.used_ns += used_ns;
+    if (watched.limit.cause == kIoLimitCause)
+      window.io_limit_ns = std::max(window.io_limit_ns, static_cast<std::int64_t>(used_ns));
+  }
+}
+
+std::vector<ReachedLimit> MachineProbe::reached_limits() const {
+  constexpr double kThrottledPeriodsMin = 0.25;
+  std::vector<ReachedLimit> reached;
+  for (const WatchedLimit& watched : limits_) {
+    const GroupLimit& limit = watched.limit;
+    const double share = watched.used_ns / std::max(static_cast<double>(measured_ns_), 1.0);
+    if (share >= (limit.cause == kCpuLimitCause ? kThrottledPeriodsMin : kIoLimitReachedShare))
+      reached.push_back({std::string(limit.cause), limit.value, std::min(share, 1.0)});
+  }
+  return reached;
 }
 
 std::vector<std::string> MachineProbe::unobserved() const {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -11,6 +12,8 @@
 #include <vector>
 
 #include "storage/io/unique_fd.h"
+#include "tools/bench/measure/tail.h"
+#include "tools/bench/stalls/control_groups.h"
 #include "tools/bench/stalls/window.h"
 
 namespace oncelog::tools::bench {
@@ -31,13 +34,15 @@ class MachineProbe {
   void sample(std::int64_t overdue_ns, Window& window);
   /// The names of the counters that are missing.
   std::vector<std::string> unobserved() const;
+  /// The limits that constrained the sampled windows, without those that ended in the warm-up.
+  std::vector<ReachedLimit> reached_limits() const;
 
  private:
-  /// A sum of nanoseconds or bytes in a file, which stays open because opening costs more than
+  /// A sum in a file, which stays open because opening costs more than
   /// reading.
   class Counter {
    public:
-    using Parser = std::optional<std::int64_t> (*)(std::string_view contents);
+    using Parser = std::function<std::optional<std::int64_t>(std::string_view contents)>;
     Counter(const std::string& path, Parser parse);
     bool exists() const { return last_.has_value(); }
     /// Since the previous call. 0 if the counter is missing, or has wrapped.
@@ -49,12 +54,22 @@ class MachineProbe {
     std::optional<std::int64_t> last_;
   };
 
+  struct WatchedLimit {
+    GroupLimit limit;
+    Counter counter;
+    double used_ns = 0;  ///< of `measured_ns_`
+  };
+
+  void sample_limits(Window& window);
+
   const std::string root_;
   Counter steal_;
   Counter device_;
   Counter own_wait_;
   Counter written_;
   std::vector<Counter> control_groups_;
+  std::vector<WatchedLimit> limits_;
+  std::int64_t measured_ns_ = 0;
   std::map<std::string, Counter> thread_waits_;  // by thread id
 };
 

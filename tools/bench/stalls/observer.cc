@@ -64,6 +64,7 @@ void StallObserver::observe(const std::string& directory, const Store* store,
   }
   windows_ = history.take();
   unobserved_ = machine.unobserved();
+  limits_ = machine.reached_limits();
   if (!history.is_complete()) unobserved_.emplace_back("the calmer parts of this long run");
 }
 
@@ -78,6 +79,8 @@ void StallObserver::explain(LoadResult& result, std::size_t load) {
   if (result.latency.count() == 0) return;
   result.tail = explain_tail(windows_, load, result.latency);
   result.tail->unobserved = unobserved_;
+  for (const ReachedLimit& limit : limits_)
+    result.tail->add_limit(limit);
 }
 
 }  // namespace oncelog::tools::bench

@@ -41,6 +41,7 @@ class StallObserver {
   // The thread sets these when it ends.
   std::vector<Window> windows_;
   std::vector<std::string> unobserved_;
+  std::vector<ReachedLimit> limits_;
   std::promise<void> stop_;
   std::thread thread_;
 };

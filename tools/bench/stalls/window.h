@@ -13,6 +13,9 @@
 
 namespace oncelog::tools::bench {
 
+/// Linux does not count delays by an I/O limit, so a group that used this share has reached it.
+inline constexpr double kIoLimitReachedShare = 0.9;
+
 struct Window {
   // The indexes in `background` of work that bypasses the I/O scheduler, and so has no IoClass.
   static constexpr std::size_t kSegmentSyncs = kIoClassesMax;
@@ -27,6 +30,8 @@ struct Window {
   std::int64_t paused_ns = 0;     ///< the observer was due, but neither ran nor waited for a CPU
   std::int64_t stolen_ns = 0;     ///< by the hypervisor, from all CPUs
   std::int64_t cpu_wait_ns = 0;   ///< of the thread that waited longest
+  /// The time that the control group's I/O takes at the rate of its tightest limit.
+  std::int64_t io_limit_ns = 0;
   /// The sum of the durations of the block device's requests that completed.
   std::optional<std::int64_t> device_ns = {};
   std::int64_t written_bytes = 0;    ///< by the system calls of this process
