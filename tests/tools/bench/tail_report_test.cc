@@ -58,6 +58,13 @@ TEST(BenchTailReport, MentionsAConstantWaitForACpuAlthoughItMakesNoTail) {
   EXPECT_TRUE(finding.starts_with("No tail") && finding.ends_with("80% of the run.")) << finding;
 }
 
+TEST(BenchTailReport, LeavesTheWarmUpOutOfTheWaitForACpu) {
+  const std::vector<Window> windows{{.begin_ns = -10'000, .cpu_wait_ns = 8000, .loads = {{}}},
+                                    {.end_ns = 10'000, .loads = {{.any = true}}}};
+
+  EXPECT_EQ(explain_tail(windows, 0, steady_second(1000, 1000, 200).latency).cpu_wait_share, 0);
+}
+
 Series series_with(Tail tail, std::int64_t rate = 1000) {
   LoadResult result = steady_second(rate, 1000, 200);
   result.tail = std::move(tail);

@@ -176,10 +176,8 @@ void blame_cpu_limit(std::int64_t usual_ns, Stalls& stalls) {
   }
 }
 
-/// Linux grants I/O in slices, and a group that has used its share waits for the next slice.
 bool reached_io_limit(std::span<const Window> windows, const Stall& stall) {
-  constexpr std::int64_t kSliceNs = 100'000'000;
-  const std::int64_t span_ns = std::max(stall.latency_ns, kSliceNs);
+  const std::int64_t span_ns = std::max(stall.latency_ns, kIoSliceNs);
   std::int64_t used_ns = 0;
   for (auto window = std::ranges::upper_bound(windows, stall.end_ns - span_ns, {}, &Window::end_ns);
        window != windows.end() && window->begin_ns < stall.end_ns; ++window)
@@ -295,6 +293,7 @@ double cpu_wait_share_of(std::span<const Window> windows) {
   double waited_ns = 0;
   double all_ns = 1;
   for (const Window& window : windows) {
+    if (window.end_ns <= 0) continue;  // the warm-up
     waited_ns += static_cast<double>(window.cpu_wait_ns);
     all_ns += static_cast<double>(window.end_ns - window.begin_ns);
   }

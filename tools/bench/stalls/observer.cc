@@ -59,7 +59,8 @@ void StallObserver::observe(const std::string& directory, const Store* store,
     }
     for (SlowOperations& operations : operations_)
       window.loads.push_back(operations.take());
-    if (window.end_ns > 0) history.add(std::move(window));
+    // The end of the warm-up may have used up the I/O slice of the first stall.
+    if (window.end_ns > -kIoSliceNs) history.add(std::move(window));
     if (sample % kSamplesPerThreadSearch == 0) machine.find_threads();
   }
   windows_ = history.take();

@@ -13,6 +13,8 @@
 
 namespace oncelog::tools::bench {
 
+/// Linux grants I/O in slices, and a group that has used its share waits for the next slice.
+inline constexpr std::int64_t kIoSliceNs = 100'000'000;
 /// Linux does not count delays by an I/O limit, so a group that used this share has reached it.
 inline constexpr double kIoLimitReachedShare = 0.9;
 
