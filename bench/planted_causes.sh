@@ -63,9 +63,9 @@ join_group() {
   fi
 }
 
-# A process of the lowest priority uses up the group's half of a CPU, however fast the machine is.
+# A process of the lowest priority uses up the group's fifth of a CPU, however fast the machine is.
 plant_cpu_limit() (
-  join_group cpu cpu.cfs_quota_us 50000 cpu.max '50000 100000'
+  join_group cpu cpu.cfs_quota_us 20000 cpu.max '20000 100000'
   timeout 10 taskset -c "$cpu" chrt --idle 0 sh -c 'while :; do :; done' >/dev/null &
   trap 'kill $! && wait' EXIT
   (append --rate 1000)
@@ -94,6 +94,10 @@ plant() {
   esac
 }
 
+# A limit that delays all appends alike makes no tail, and the report then names only the limit.
+first_cause='.series[0].tail | [(.causes[] | "\(.cause):\(.max_us / 1000 | round)ms"),
+  (.limits_reached[]? | "\(.cause):\(.share * 100 | round)%")][0] // "none"'
+
 declare -A expected=([stopped]=paused [hog]=cpu_wait [cpu_limit]=throttled [io_limit]=io_limit
   [disk]=device [background]=background_ [calm]=none)
 status=0
@@ -102,7 +106,7 @@ for name in "${cases[@]}"; do
   right=0
   named=()
   for ((run = 0; run < runs; run++)); do
-    cause=$(plant "$name" | jq -er '[.series[0].tail.causes[] | "\(.cause):\(.max_us / 1000 | round)ms"][0] // "none"')
+    cause=$(plant "$name" | jq -er "$first_cause")
     named+=("$cause")
     [[ $cause != "$wanted"* ]] || right=$((right + 1))
   done
