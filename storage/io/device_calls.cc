@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/io/kernel_version.h"
+#include "storage/io/path_guard.h"
 
 namespace oncelog {
 
@@ -36,7 +38,8 @@ void start_reading(int descriptor, std::int64_t position, std::int64_t bytes) {
 }
 
 UniqueFd open_separately(const std::string& path) {
-  return UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
+  Result<UniqueFd> opened = PathGuard().open(path, O_RDONLY | O_NOCTTY);
+  return opened.ok() ? std::move(opened).value() : UniqueFd();
 }
 
 bool write_back_and_wait(int descriptor, std::int64_t position, std::int64_t bytes) {

@@ -10,18 +10,18 @@
 #include <system_error>
 #include <utility>
 
-#include "storage/io/os_error.h"
+#include "storage/io/path_guard.h"
 #include "storage/io/shortage.h"
 
 namespace oncelog {
 
 Result<std::optional<UniqueFd>> lock_directory(const std::string& path, const FileStat& expected) {
-  UniqueFd directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory.valid()) {
-    Error error = os_error(errno, "cannot open", path);
-    if (is_shortage(error)) return error;
+  Result<UniqueFd> opened = PathGuard().open(path, O_RDONLY | O_DIRECTORY);
+  if (!opened.ok()) {
+    if (is_shortage(opened.error())) return opened.error();
     return std::optional<UniqueFd>();
   }
+  UniqueFd directory = std::move(opened).value();
   struct stat found {};
   if (::fstat(directory.get(), &found) != 0 || found.st_ino != expected.inode)
     return std::optional<UniqueFd>();

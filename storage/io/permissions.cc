@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "storage/io/os_error.h"
+#include "storage/io/path_guard.h"
 
 namespace oncelog {
 namespace {
@@ -20,6 +21,14 @@ mode_t restricted_mode(const struct stat& file, Permissions allowed) {
 Status mode_change_status(int result, const std::string& path) {
   if (result == 0 || errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS) return {};
   return os_error(errno, "cannot set the mode", path);
+}
+
+Status restrict_descriptor(int fd, Permissions allowed, const std::string& path) {
+  struct stat found {};
+  if (::fstat(fd, &found) != 0) return os_error(errno, "cannot stat", path);
+  const mode_t mode = restricted_mode(found, allowed);
+  if (mode == (found.st_mode & 07777U)) return {};
+  return mode_change_status(::fchmod(fd, mode), path);
 }
 
 }  // namespace
@@ -44,15 +53,15 @@ bool is_writable_by_owner(const File& file) {
 }
 
 Status restrict_file(const File& file, Permissions allowed) {
-  struct stat found {};
-  if (::fstat(file.native_handle(), &found) != 0)
-    return os_error(errno, "cannot stat", file.path());
-  const mode_t mode = restricted_mode(found, allowed);
-  if (mode == (found.st_mode & 07777U)) return {};
-  return mode_change_status(::fchmod(file.native_handle(), mode), file.path());
+  return restrict_descriptor(file.native_handle(), allowed, file.path());
 }
 
 Status restrict_directory(const std::string& path, Permissions allowed) {
+  // Other users may be unable to open the directory before the change.
+  if (const PathGuard guard; guard.is_active()) {
+    ONCELOG_TRY_ASSIGN(const UniqueFd fd, guard.open(path, O_RDONLY | O_DIRECTORY));
+    return restrict_descriptor(fd.get(), allowed, path);
+  }
   struct stat found {};
   if (::stat(path.c_str(), &found) != 0) return os_error(errno, "cannot stat", path);
   const mode_t mode = restricted_mode(found, allowed);

@@ -25,16 +25,23 @@ Ownership ownership_of(const struct stat& file) {
   return {file.st_uid, file.st_gid, file.st_mode & 0777U};
 }
 
+bool find_regular_file(int directory, const std::string& name, struct stat& found) {
+  return ::fstatat(directory, name.c_str(), &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+         S_ISREG(found.st_mode);
+}
+
 /// Files that a broker rewrites are a better model than their directory, which on a container
 /// volume often belongs to root.
-std::optional<Ownership> ownership_for_file_in(const std::string& directory) {
+std::optional<Ownership> ownership_for_new_file(const PathAt& at) {
+  const std::size_t slash = at.name.rfind('/');
+  const std::string directory = slash == std::string::npos ? "./" : at.name.substr(0, slash + 1);
   struct stat parent {};
-  if (::stat(directory.c_str(), &parent) != 0) return std::nullopt;
+  if (::fstatat(at.directory(), directory.c_str(), &parent, 0) != 0) return std::nullopt;
   if ((parent.st_mode & S_ISVTX) != 0) return std::nullopt;  // shared by all users, like /tmp
   for (const char* name :
        {"leader-epoch-checkpoint", "partition.metadata", "recovery-point-offset-checkpoint"}) {
     struct stat model {};
-    if (::lstat((directory + name).c_str(), &model) != 0 || !S_ISREG(model.st_mode)) continue;
+    if (!find_regular_file(at.directory(), directory + name, model)) continue;
     if (model.st_uid == 0 && parent.st_uid != 0) continue;  // left by another tool under sudo
     return Ownership{model.st_uid, model.st_gid, (model.st_mode & 0666U) | 0600U};
   }
@@ -66,22 +73,19 @@ Status set_ownership(int fd, Ownership wanted, const std::string& path) {
 
 }  // namespace
 
-Status inherit_from_directory(int fd, const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  const std::optional<Ownership> wanted =
-      ownership_for_file_in(slash == std::string::npos ? "./" : path.substr(0, slash + 1));
+Status inherit_from_directory(int fd, const PathAt& at, const std::string& path) {
+  const std::optional<Ownership> wanted = ownership_for_new_file(at);
   return wanted ? set_ownership(fd, *wanted, path) : Status{};
 }
 
-Status inherit_from_replaced(const std::string& from, const std::string& to) {
+Status inherit_from_replaced(const PathAt& from, const PathAt& to, const std::string& path) {
   struct stat source {};
   struct stat target {};
-  if (::lstat(to.c_str(), &target) != 0 || !S_ISREG(target.st_mode)) return {};
-  if (::lstat(from.c_str(), &source) != 0 || !S_ISREG(source.st_mode)) return {};
+  if (!find_regular_file(to.directory(), to.name, target)) return {};
+  if (!find_regular_file(from.directory(), from.name, source)) return {};
   if (ownership_of(source) == ownership_of(target)) return {};
-  const UniqueFd fd(::open(from.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (!fd.valid()) return os_error(errno, "cannot open", from);
-  return set_ownership(fd.get(), ownership_of(target), from);
+  ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_at(from, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0, path));
+  return set_ownership(fd.get(), ownership_of(target), path);
 }
 
 }  // namespace oncelog

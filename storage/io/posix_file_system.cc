@@ -47,30 +47,32 @@ int open_flags(OpenMode mode) {
   return O_RDONLY;
 }
 
-/// Calls open(2), retrying after EINTR. The descriptor is at least kDescriptorMin.
-Result<UniqueFd> open_descriptor(const std::string& path, int flags) {
-  int fd = -1;
-  do {
-    fd = ::open(path.c_str(), flags | O_CLOEXEC, kFileMode);
-  } while (fd < 0 && errno == EINTR);
-  if (fd < 0) return os_error(errno, "cannot open", path);
-  UniqueFd owned(fd);
-  if (fd >= kDescriptorMin) return owned;
-  UniqueFd higher(::fcntl(fd, F_DUPFD_CLOEXEC, kDescriptorMin));
+/// Returns a descriptor that is at least kDescriptorMin.
+Result<UniqueFd> above_standard_streams(UniqueFd fd, const std::string& path) {
+  if (fd.get() >= kDescriptorMin) return fd;
+  UniqueFd higher(::fcntl(fd.get(), F_DUPFD_CLOEXEC, kDescriptorMin));
   if (!higher.valid()) return os_error(errno, "cannot open", path);
   return higher;
 }
 
+Result<UniqueFd> open_descriptor(const PathGuard& guard, const std::string& path, int flags) {
+  ONCELOG_TRY_ASSIGN(UniqueFd fd, guard.open(path, flags, kFileMode));
+  return above_standard_streams(std::move(fd), path);
+}
+
+Result<UniqueFd> create_inheriting(const PathGuard& guard, const std::string& path, int flags) {
+  ONCELOG_TRY_ASSIGN(const PathAt at, guard.locate(path, "cannot open"));
+  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_at(at, flags | O_EXCL, kFileMode, path));
+  ONCELOG_TRY(inherit_from_directory(fd.get(), at, path));
+  return above_standard_streams(std::move(fd), path);
+}
+
 /// Only a file that this call creates changes its owner.
-Result<UniqueFd> open_inheriting(const std::string& path, int flags) {
-  if ((flags & O_CREAT) == 0) return open_descriptor(path, flags);
-  Result<UniqueFd> created = open_descriptor(path, flags | O_EXCL);
-  if (created.ok()) {
-    ONCELOG_TRY(inherit_from_directory(created->get(), path));
-  } else if (created.error().sys_errno == EEXIST && (flags & O_EXCL) == 0) {
-    return open_descriptor(path, flags);
-  }
-  return created;
+Result<UniqueFd> open_inheriting(const PathGuard& guard, const std::string& path, int flags) {
+  if ((flags & O_CREAT) == 0) return open_descriptor(guard, path, flags);
+  Result<UniqueFd> created = create_inheriting(guard, path, flags);
+  if (created.ok() || created.error().sys_errno != EEXIST || (flags & O_EXCL) != 0) return created;
+  return open_descriptor(guard, path, flags);
 }
 
 class DirectoryStream {
@@ -139,7 +141,7 @@ class SyncByDescriptor final : public FileSystemSync {
 }  // namespace
 
 Result<std::unique_ptr<PosixFileSystem>> PosixFileSystem::create(bool inherit_ownership) {
-  ONCELOG_TRY_ASSIGN(UniqueFd placeholder, open_descriptor("/", O_PATH));
+  ONCELOG_TRY_ASSIGN(UniqueFd placeholder, open_descriptor(PathGuard(), "/", O_PATH));
   return std::unique_ptr<PosixFileSystem>(new PosixFileSystem(
       std::make_shared<const UniqueFd>(std::move(placeholder)), inherit_ownership));
 }
@@ -149,13 +151,13 @@ Result<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, Ope
   // because with it io_uring returns EAGAIN instead of waiting.
   const int how = open_flags(mode) | O_NONBLOCK;
   Result<UniqueFd> opened =
-      inherit_ownership_ ? open_inheriting(path, how) : open_descriptor(path, how);
+      inherit_ownership_ ? open_inheriting(guard_, path, how) : open_descriptor(guard_, path, how);
   // With that flag, a lease on a regular file also fails the open, after asking its holder to give
   // it up. File servers take such leases, so wait for that as an ordinary open does.
   if (!opened.ok() && opened.error().sys_errno == EWOULDBLOCK) {
     const Result<FileStat> leased = stat(path);
     if (leased.ok() && leased->type == FileType::kRegular)
-      opened = open_descriptor(path, open_flags(mode));
+      opened = open_descriptor(guard_, path, open_flags(mode));
   }
   const bool refused = !opened.ok() && opened.error().sys_errno == EINVAL;
   if (refused && mode == OpenMode::kReadDirect) return open(path, OpenMode::kRead);
@@ -172,7 +174,7 @@ Result<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, Ope
 }
 
 Result<std::vector<DirEntry>> PosixFileSystem::list(const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_descriptor(directory, O_RDONLY | O_DIRECTORY));
+  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_descriptor(guard_, directory, O_RDONLY | O_DIRECTORY));
   const int directory_fd = fd.get();
   const DirectoryStream stream(std::move(fd));
   if (stream.get() == nullptr) return os_error(errno, "cannot list", directory);
@@ -211,33 +213,52 @@ Result<std::int64_t> PosixFileSystem::free_bytes(const std::string& path) {
 }
 
 Status PosixFileSystem::rename(const std::string& from, const std::string& to) {
-  if (inherit_ownership_) ONCELOG_TRY(inherit_from_replaced(from, to));
-  return done_or(::rename(from.c_str(), to.c_str()), "cannot rename", from);
+  constexpr const char* kWhat = "cannot rename";
+  ONCELOG_TRY_ASSIGN(const auto paths, guard_.locate_both(from, to, kWhat));
+  const auto& [source, target] = paths;
+  if (inherit_ownership_) ONCELOG_TRY(inherit_from_replaced(source, target, from));
+  if (!source.start && !target.start)
+    return done_or(::rename(source.name.c_str(), target.name.c_str()), kWhat, from);
+  return done_or(
+      ::renameat(source.directory(), source.name.c_str(), target.directory(), target.name.c_str()),
+      kWhat, from);
 }
 
 Status PosixFileSystem::unlink(const std::string& path) {
-  return done_or(::unlink(path.c_str()), "cannot unlink", path);
+  constexpr const char* kWhat = "cannot unlink";
+  ONCELOG_TRY_ASSIGN(const PathAt at, guard_.locate(path, kWhat));
+  return done_or(::unlinkat(at.directory(), at.name.c_str(), 0), kWhat, path);
 }
 
 Status PosixFileSystem::link(const std::string& existing, const std::string& name) {
-  return done_or(::link(existing.c_str(), name.c_str()), "cannot link", name);
+  constexpr const char* kWhat = "cannot link";
+  ONCELOG_TRY_ASSIGN(const auto paths, guard_.locate_both(existing, name, kWhat));
+  const auto& [source, target] = paths;
+  return done_or(
+      ::linkat(source.directory(), source.name.c_str(), target.directory(), target.name.c_str(), 0),
+      kWhat, name);
 }
 
 Status PosixFileSystem::make_directory(const std::string& path) {
-  ONCELOG_TRY(done_or(::mkdir(path.c_str(), kDirectoryMode), "cannot create directory", path));
+  constexpr const char* kWhat = "cannot create directory";
+  ONCELOG_TRY_ASSIGN(const PathAt at, guard_.locate(path, kWhat));
+  ONCELOG_TRY(done_or(::mkdirat(at.directory(), at.name.c_str(), kDirectoryMode), kWhat, path));
   if (!inherit_ownership_) return {};
-  const Result<UniqueFd> fd = open_descriptor(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-  Status inherited = fd.ok() ? inherit_from_directory(fd->get(), path) : fd.status();
-  if (!inherited.ok()) ::rmdir(path.c_str());  // so that the call can be repeated
+  const Result<UniqueFd> fd = open_at(at, O_RDONLY | O_DIRECTORY | O_NOFOLLOW, 0, path);
+  Status inherited = fd.ok() ? inherit_from_directory(fd->get(), at, path) : fd.status();
+  // Without the directory, the call can be repeated.
+  if (!inherited.ok()) ::unlinkat(at.directory(), at.name.c_str(), AT_REMOVEDIR);
   return inherited;
 }
 
 Status PosixFileSystem::remove_directory(const std::string& path) {
-  return done_or(::rmdir(path.c_str()), "cannot remove directory", path);
+  constexpr const char* kWhat = "cannot remove directory";
+  ONCELOG_TRY_ASSIGN(const PathAt at, guard_.locate(path, kWhat));
+  return done_or(::unlinkat(at.directory(), at.name.c_str(), AT_REMOVEDIR), kWhat, path);
 }
 
 Status PosixFileSystem::sync_directory(const std::string& path) {
-  ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_descriptor(path, O_RDONLY | O_DIRECTORY));
+  ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_descriptor(guard_, path, O_RDONLY | O_DIRECTORY));
   int result = 0;
   do {
     result = ::fsync(fd.get());
@@ -246,13 +267,13 @@ Status PosixFileSystem::sync_directory(const std::string& path) {
 }
 
 Status PosixFileSystem::sync_file_system(const std::string& path) {
-  ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_descriptor(path, O_RDONLY | O_NONBLOCK));
+  ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_descriptor(guard_, path, O_RDONLY | O_NONBLOCK));
   return run_syncfs(fd, path);
 }
 
 Result<std::unique_ptr<FileSystemSync>> PosixFileSystem::prepare_file_system_sync(
     const std::string& path) {
-  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_descriptor(path, O_RDONLY | O_NONBLOCK));
+  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_descriptor(guard_, path, O_RDONLY | O_NONBLOCK));
   struct statfs found {};
   ONCELOG_TRY(done_or(::fstatfs(fd.get(), &found), "cannot query the file system type", path));
   if (!has_reliable_syncfs(found) || !syncfs_reports_errors()) {

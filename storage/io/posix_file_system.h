@@ -1,4 +1,5 @@
-// FileSystem over POSIX calls.
+// FileSystem over POSIX calls. Calls that only read metadata follow every symbolic link, because
+// callers take a failed `stat` for a missing file. All others use a PathGuard.
 //
 // THREADS  any thread. The only shared resource is the placeholder descriptor of its files.
 #pragma once
@@ -10,6 +11,7 @@
 
 #include "oncelog/file_system.h"
 
+#include "storage/io/path_guard.h"
 #include "storage/io/unique_fd.h"
 
 namespace oncelog {
@@ -41,6 +43,7 @@ class PosixFileSystem final : public FileSystem {
 
   std::shared_ptr<const UniqueFd> placeholder_;
   const bool inherit_ownership_;
+  const PathGuard guard_;
 };
 
 }  // namespace oncelog

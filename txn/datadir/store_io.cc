@@ -41,19 +41,19 @@ class StoreFileSystem final : public FileSystem {
     return inner_.free_bytes(resolve(path));
   }
   Status rename(const std::string& from, const std::string& to) override {
-    return modify([&] { return inner_.rename(resolve(from), resolve(to)); });
+    return modify_names([&] { return inner_.rename(resolve(from), resolve(to)); });
   }
   Status unlink(const std::string& path) override {
-    return modify([&] { return inner_.unlink(resolve(path)); });
+    return modify_names([&] { return inner_.unlink(resolve(path)); });
   }
   Status link(const std::string& existing, const std::string& name) override {
-    return modify([&] { return inner_.link(resolve(existing), resolve(name)); });
+    return modify_names([&] { return inner_.link(resolve(existing), resolve(name)); });
   }
   Status make_directory(const std::string& path) override {
-    return modify([&] { return inner_.make_directory(resolve(path)); });
+    return modify_names([&] { return inner_.make_directory(resolve(path)); });
   }
   Status remove_directory(const std::string& path) override {
-    return modify([&] { return inner_.remove_directory(resolve(path)); });
+    return modify_names([&] { return inner_.remove_directory(resolve(path)); });
   }
   Status sync_directory(const std::string& path) override {
     return modify(
@@ -91,6 +91,11 @@ class StoreFileSystem final : public FileSystem {
     const CallGate::Call call(gate_);
     ONCELOG_TRY(call.status());
     return operation();
+  }
+  /// In another user's directory, root needs descriptors for these calls too.
+  template <class Operation>
+  Status modify_names(const Operation& operation) {
+    return modify([&] { return with_descriptor(operation); });
   }
   template <class Operation>
   std::invoke_result_t<Operation> with_descriptor(const Operation& operation) {

@@ -6,6 +6,7 @@ oncelog_add_tests(oncelog_io_tests unit
   io_queue_contract_test.cc
   io_threads_test.cc
   memory_limit_test.cc
+  root_links_test.cc
   shortage_test.cc
   sim_io_contract.cc
   submitting_thread_test.cc

@@ -1,10 +1,14 @@
-// The owners of the files that a program creates as root.
+// A program that runs as root in the store of another user.
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
+#include <fstream>
 #include <set>
 
+#include "index/derived_file.h"
+#include "index/sidecar.h"
+#include "tests/storage/io/sandbox.h"
 #include "tests/support/temp_directory.h"
 #include "tests/txn/client/backend_fixture.h"
 
@@ -41,6 +45,58 @@ TEST(RunAsRoot, InheritsOnlyWithinAStoreOfAnotherUser) {
 
   EXPECT_EQ(owners_in(data), std::set<uid_t>{kService});
   EXPECT_EQ(owners_in(data + "-backup"), std::set<uid_t>{0});
+}
+
+/// `data` is a closed store with the topic "a", in a directory of the service.
+class ServiceStore : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+    ASSERT_OK(send_and_close());
+    give_all_to_service();
+  }
+
+  void give_all_to_service() const {
+    ASSERT_EQ(::chown(home_.path().c_str(), kService, kService), 0);
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(home_.path()))
+      ASSERT_EQ(::lchown(entry.path().c_str(), kService, kService), 0);
+  }
+  void replace_with_link(const std::string& path, const std::string& target) const {
+    std::filesystem::rename(path, target);
+    std::filesystem::create_symlink(target, path);
+    give_all_to_service();
+  }
+  Status send_and_close(const std::string& topic = "a") const {
+    ONCELOG_TRY_ASSIGN(const Backend backend, Backend::open_at(data_, {{topic}}));
+    ONCELOG_TRY(Producer::open(backend, {}).value()->send_to(topic, {.value = "v"}));
+    return backend.close();
+  }
+
+  const test::TempDirectory home_;
+  const std::string data_ = home_.path("data");
+};
+
+TEST_F(ServiceStore, RootRefusesALinkToItsOwnFile) {
+  const std::string segment = data_ + "/a-0/00000000000000000000.log";
+  replace_with_link(segment, home_.path("secret"));
+  ASSERT_EQ(::chown(home_.path("secret").c_str(), 0, 0), 0);
+  const auto size = std::filesystem::file_size(segment);
+
+  const Status sent = send_and_close();
+
+  ASSERT_FALSE(sent.ok());
+  EXPECT_NE(sent.error().message.find("symbolic link " + segment), std::string::npos);
+  EXPECT_EQ(std::filesystem::file_size(segment), size);
+}
+
+TEST_F(ServiceStore, RootUsesLinkedDataAndPartitionDirectories) {
+  replace_with_link(data_ + "/a-0", home_.path("second-disk"));
+  replace_with_link(data_, home_.path("first-disk"));
+
+  EXPECT_OK(send_and_close("a"));
+  EXPECT_OK(send_and_close("b"));
+
+  EXPECT_EQ(owners_in(home_.string()), std::set<uid_t>{kService});
 }
 
 }  // namespace
