@@ -14,6 +14,7 @@
 #include <system_error>
 
 #include "tools/common/interrupt.h"
+#include "tools/common/links.h"
 #include "tools/common/scratch_cleanup.h"
 #include "tools/common/text_pieces.h"
 
@@ -83,6 +84,7 @@ Result<TemporaryDirectory> TemporaryDirectory::make(const std::string& prefix) {
 
 Result<TemporaryDirectory> TemporaryDirectory::make_in(const std::string& parent,
                                                        const std::string& prefix) {
+  ONCELOG_TRY(check_links_into(parent));
   std::string name = parent + "/" + prefix + "-XXXXXX";
   const sigset_t interrupts = interrupt_signal_set();
   sigset_t previous{};

@@ -1,10 +1,15 @@
 // Follows a chain of links one step at a time.
 #include "tools/common/links.h"
 
+#include <sys/stat.h>
+
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
 
 #include "oncelog/partition_directory.h"
+
+#include "storage/io/path_guard.h"
 
 namespace oncelog::tools {
 namespace {
@@ -22,6 +27,18 @@ std::filesystem::path without_trailing_dots(std::filesystem::path path) {
   while (path.has_relative_path() && (!path.has_filename() || path.filename() == "."))
     path = path.parent_path();
   return path;
+}
+
+/// A path without its links no longer shows whose they were, so root has to check them here.
+bool may_replace_links(const std::string& path, const std::filesystem::path& resolved) {
+  const PathGuard guard;
+  if (!guard.is_active()) return true;
+  const Result<UniqueFd> opened = guard.open(path, O_PATH | O_DIRECTORY);
+  struct stat reached {};
+  struct stat named {};
+  return opened.ok() && ::fstat(opened->get(), &reached) == 0 &&
+         ::stat(resolved.c_str(), &named) == 0 && reached.st_dev == named.st_dev &&
+         reached.st_ino == named.st_ino;
 }
 
 }  // namespace
@@ -49,7 +66,14 @@ std::string resolve_directory_links(const std::string& path) {
     step = step.parent_path() / target;
   }
   const fs::path& resolved = named.empty() ? step : named;
-  return resolved == without_trailing_dots(given.lexically_normal()) ? path : resolved.string();
+  if (resolved == without_trailing_dots(given.lexically_normal())) return path;
+  return may_replace_links(path, resolved) ? resolved.string() : path;
+}
+
+Status check_links_into(const std::string& directory) {
+  const Status reached = PathGuard().locate(directory + "/.", "cannot use the directory").status();
+  if (reached.ok() || reached.error().sys_errno != EACCES) return {};
+  return Error(reached.error()).at(directory);
 }
 
 Status require_outside_data_dir(const std::string& destination, const std::string& source) {

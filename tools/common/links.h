@@ -9,8 +9,12 @@ namespace oncelog::tools {
 
 /// Follows links, so that a partition's parent is the directory with its checkpoints. Stops at a
 /// link that is a data directory's own entry for a partition. Returns `path` unchanged if it has no
-/// links or is not an existing directory.
+/// links, is not an existing directory, or has a link that root must not follow.
 std::string resolve_directory_links(const std::string& path);
+
+/// Fails if the way into `directory`, which need not exist, has a link that root must not follow.
+/// For calls that cannot use a PathGuard; the links can still change afterwards.
+Status check_links_into(const std::string& directory);
 
 /// Fails if the absolute path `destination` is below `source`, by name or through links, and
 /// `source` has the checkpoints or meta.properties of a data directory.

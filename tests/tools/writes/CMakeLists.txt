@@ -6,6 +6,7 @@ oncelog_add_tests(oncelog_writes_tests unit
   produce_input_test.cc
   recover_transactions_test.cc
   refused_start_test.cc
+  run_as_root_test.cc
   safeguards_test.cc
   several_directories_test.cc
   torture_run_test.cc)

@@ -23,6 +23,7 @@
 #include "tools/common/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/links.h"
 #include "tools/common/process/open_when_free.h"
 #include "tools/common/text.h"
 
@@ -292,6 +293,8 @@ int run(const DemoArguments& options) {
     const auto temporary = TemporaryDirectory::make("oncelog-demo");
     return temporary.ok() ? run_in(temporary->path(), options) : fail(temporary.error());
   }
+  if (const Status allowed = check_links_into(options.directory); !allowed.ok())
+    return fail(allowed.error());
   std::error_code error;
   std::filesystem::create_directories(options.directory, error);
   if (!error && !std::filesystem::is_empty(options.directory, error) && !error) {

@@ -12,6 +12,7 @@
 #include "tools/common/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/links.h"
 #include "tools/common/process/child.h"
 #include "tools/common/text.h"
 
@@ -171,6 +172,8 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
 
 int run(const PipelineArguments& options) {
   if (!options.directory.empty()) {
+    if (const Status allowed = check_links_into(options.directory); !allowed.ok())
+      return fail(allowed.error());
     std::error_code error;
     std::filesystem::create_directories(options.directory, error);
     if (!error && std::filesystem::is_empty(options.directory, error) && !error)

@@ -1,10 +1,6 @@
 // `oncelog move`: a partition goes to another data directory.
-#include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include <array>
-#include <cerrno>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -15,6 +11,7 @@
 #include "tools/common/json.h"
 #include "tools/common/links.h"
 #include "tools/common/metadata/member_marker.h"
+#include "tools/common/partition/file_attributes.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/text.h"
@@ -40,22 +37,6 @@ Result<FileAttributes> attributes_in(FileSystem& files, const std::string& direc
       attributes[entry.name] = found;
   }
   return attributes;
-}
-
-/// Includes the modification time, which retention uses for records without a timestamp.
-Status restore_attributes(const std::string& path, const struct stat& original) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  const std::array times{original.st_atim, original.st_mtim};
-  const uid_t owner = ::geteuid() == 0 ? original.st_uid : ::geteuid();
-  const mode_t mode = original.st_mode & (S_ISDIR(original.st_mode) ? 07777U : 0777U);
-  const bool restored = fd >= 0 && ::futimens(fd, times.data()) == 0 && ::fchmod(fd, mode) == 0 &&
-                        ::fchown(fd, owner, original.st_gid) == 0;
-  const int failure = errno;
-  if (fd >= 0) ::close(fd);
-  if (restored || failure == ENOENT || (failure == EPERM && ::geteuid() != 0)) return {};
-  Error error = make_error(ErrorCode::kIo, "cannot restore the owner and mode").at(path);
-  error.sys_errno = failure;
-  return error;
 }
 
 /// Creates the missing directories of `path` with the owner and mode of `model`.

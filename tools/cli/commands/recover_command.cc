@@ -12,8 +12,8 @@
 #include "oncelog/recovery_report.h"
 
 #include "tools/common/commands.h"
-#include "tools/common/io_files.h"
 #include "tools/common/metadata/member_marker.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/open_file_limit.h"
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/interrupted_transactions.h"
@@ -129,11 +129,12 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
 
 /// The partitions that the offset checkpoints list but that have no directory. Unlike
 /// `find_absent_partitions` it includes entries at offset 0, which also make a backup fail.
-std::set<TopicPartition> find_missing_partitions(const PartitionListing& listing) {
+std::set<TopicPartition> find_missing_partitions(FileSystem& files,
+                                                 const PartitionListing& listing) {
   std::set<TopicPartition> missing;
   if (!listing.is_data_dir) return missing;
   for (const char* const kind : {"recovery-point", "replication", "log-start"}) {
-    const auto content = read_text_file(text("{}/{}-offset-checkpoint", listing.data_dir, kind));
+    const auto content = read_text(files, text("{}/{}-offset-checkpoint", listing.data_dir, kind));
     if (!content.ok()) continue;  // the store reports an unreadable file
     std::istringstream fields(*content);
     std::string topic;
@@ -167,11 +168,12 @@ Status forget_partition(Store& store, const TopicPartition& name, const std::str
 }
 
 /// Warns of each missing partition, or forgets it with --accept-loss. Returns the exit code.
-int recover_missing(Store& store, const PartitionListing& listing, const RecoverArguments& options,
-                    Json::Array& reports, TransactionRecovery* transactions) {
+int recover_missing(Store& store, FileSystem& files, const PartitionListing& listing,
+                    const RecoverArguments& options, Json::Array& reports,
+                    TransactionRecovery* transactions) {
   int code = kExitFine;
   const std::vector<LogSummary> logs = store.logs();
-  for (const TopicPartition& name : find_missing_partitions(listing)) {
+  for (const TopicPartition& name : find_missing_partitions(files, listing)) {
     const std::string path = text("{}/{}", listing.data_dir, to_string(name));
     const auto known = std::ranges::find(logs, name, &LogSummary::name);
     if (known != logs.end()) {
@@ -284,7 +286,7 @@ class RecoverRun {
       // A journal of deleted logs would prevent their restoration from a backup.
       if (!listing.partitions.empty() || listing.has_journal ||
           std::ranges::any_of(listing.skipped, is_transaction_guard) ||
-          !find_missing_partitions(listing).empty())
+          !find_missing_partitions(io_->files(), listing).empty())
         data_dirs.push_back(listing.data_dir);
     }
     if (data_dirs.empty()) return {};
@@ -313,8 +315,8 @@ class RecoverRun {
                                     {"message", to_string(recovered.error())}}));
     }
     const std::size_t before = missing_.size();
-    code_ =
-        std::max(code_, recover_missing(*store_, listing, options_, missing_, transactions_.get()));
+    code_ = std::max(code_, recover_missing(*store_, io_->files(), listing, options_, missing_,
+                                            transactions_.get()));
     if (missing_.size() > before && !accepts_)
       summary_.problems.push_back(listing.data_dir + ": missing partitions");
   }

@@ -17,6 +17,7 @@
 #include "tools/cli/script/host.h"
 #include "tools/cli/script/line_socket.h"
 #include "tools/common/child_process.h"
+#include "tools/common/links.h"
 
 namespace oncelog::tools::script {
 namespace {
@@ -177,6 +178,7 @@ Status DirectoryHost::start() {
 }  // namespace
 
 Result<std::unique_ptr<Host>> make_directory_host(const std::string& directory) {
+  ONCELOG_TRY(check_links_into(directory));
   std::error_code error;
   fs::create_directories(directory, error);
   if (error) return file_error("cannot create the directory", directory, error);

@@ -1,6 +1,8 @@
 // The frame and the style of a page.
 #include "tools/common/html/page.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,8 +10,10 @@
 #include <cerrno>
 #include <cmath>
 #include <cstdio>
-#include <filesystem>
-#include <system_error>
+#include <utility>
+
+#include "storage/io/os_error.h"
+#include "storage/io/path_guard.h"
 
 namespace oncelog::html {
 namespace {
@@ -33,6 +37,50 @@ svg{width:100%;height:auto;overflow:visible}svg text{fill:var(--quiet);font-size
 .legend{display:flex;flex-wrap:wrap;gap:0 1.2rem}.legend svg{width:2rem;margin-right:.4rem}
 pre{overflow-x:auto;border:1px solid var(--line);padding:.6rem;font-size:12px}
 )";
+
+constexpr const char* kCannotWritePage = "cannot write the report";
+constexpr mode_t kPageMode = 0666;
+
+Status write_and_close(UniqueFd file, std::string_view html, const std::string& path) {
+  while (!html.empty()) {
+    const ssize_t bytes = ::write(file.get(), html.data(), html.size());
+    if (bytes < 0 && errno != EINTR) return os_error(errno, kCannotWritePage, path);
+    if (bytes > 0) html.remove_prefix(static_cast<std::size_t>(bytes));
+  }
+  if (::close(file.release()) != 0) return os_error(errno, kCannotWritePage, path);
+  return {};
+}
+
+Status save_page_in_place(const std::string& html, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(UniqueFd file, PathGuard().open(path, O_WRONLY | O_CREAT | O_TRUNC, kPageMode,
+                                                     kCannotWritePage));
+  return write_and_close(std::move(file), html, path);
+}
+
+/// Pipes, devices, links and files in a read-only directory are written in place.
+Status save_page(const std::string& html, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(PathAt at, PathGuard().locate(path, kCannotWritePage));
+  const int directory = at.directory();
+  const std::string name = at.name;
+  struct stat old {};
+  const bool exists = ::fstatat(directory, name.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0;
+  if (exists && (!S_ISREG(old.st_mode) || ::faccessat(directory, name.c_str(), W_OK, 0) != 0))
+    return save_page_in_place(html, path);
+  at.name += ".tmp" + std::to_string(::getpid());
+  Result<UniqueFd> file =
+      open_at(at, O_WRONLY | O_CREAT | O_EXCL, kPageMode, path, kCannotWritePage);
+  if (!file.ok()) {
+    const int cause = file.error().sys_errno;
+    return cause == EACCES || cause == ENAMETOOLONG ? save_page_in_place(html, path)
+                                                    : file.status();
+  }
+  if (exists) static_cast<void>(::fchmod(file->get(), old.st_mode & 0777U));
+  Status saved = write_and_close(std::move(file).value(), html, path);
+  if (saved.ok() && ::renameat(directory, at.name.c_str(), directory, name.c_str()) != 0)
+    saved = os_error(errno, kCannotWritePage, path);
+  if (!saved.ok()) ::unlinkat(directory, at.name.c_str(), 0);
+  return saved;
+}
 
 }  // namespace
 
@@ -79,31 +127,11 @@ std::string page(std::string_view title, std::string_view body, std::string_view
 }
 
 Status write_page(const std::string& html, const std::string& path) {
-  namespace fs = std::filesystem;
-  const auto trouble = [&](int sys_errno) {
-    Error error = make_error(ErrorCode::kIo, "cannot write the report").at(path);
-    error.sys_errno = sys_errno;
-    return error;
-  };
-  std::error_code error;
-  const fs::file_status old = fs::symlink_status(path, error);
-  const std::string temporary = path + ".tmp" + std::to_string(::getpid());
-  // Pipes, devices, links and files in a read-only directory are written in place.
-  const bool is_replaceable =
-      !fs::exists(old) || (fs::is_regular_file(old) && ::access(path.c_str(), W_OK) == 0);
-  std::FILE* file = is_replaceable ? std::fopen(temporary.c_str(), "wbx") : nullptr;
-  const bool is_temporary = file != nullptr;
-  if (!is_temporary && (!is_replaceable || errno == EACCES || errno == ENAMETOOLONG))
-    file = std::fopen(path.c_str(), "wb");
-  if (file == nullptr) return trouble(errno);
-  if (is_temporary && fs::exists(old)) fs::permissions(temporary, old.permissions(), error);
-  const bool written = std::fwrite(html.data(), 1, html.size(), file) == html.size();
-  if (std::fclose(file) == 0 && written &&
-      (!is_temporary || std::rename(temporary.c_str(), path.c_str()) == 0))
-    return {};
-  const int cause = errno;
-  if (is_temporary) fs::remove(temporary, error);
-  return trouble(cause);
+  const Status saved = save_page(html, path);
+  if (saved.ok()) return {};
+  Error error = saved.error();
+  error.code = ErrorCode::kIo;
+  return error;
 }
 
 }  // namespace oncelog::html

@@ -12,6 +12,7 @@
 
 #include "oncelog/state_file.h"
 
+#include "storage/io/path_guard.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -37,14 +38,13 @@ Status create_private(FileSystem& files, const std::string& path) {
   struct stat model {};
   if (::fstat(file->native_handle(), &model) != 0) return private_file_error(path);
   ONCELOG_TRY(files.unlink(path));
-  const int created = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (created < 0) return private_file_error(path);
-  Status owned;
-  if (model.st_uid != ::geteuid() && ::fchown(created, model.st_uid, model.st_gid) != 0 &&
+  ONCELOG_TRY_ASSIGN(const UniqueFd created,
+                     PathGuard().open(path, O_WRONLY | O_CREAT | O_EXCL, 0600,
+                                      "cannot create a file with mode 0600"));
+  if (model.st_uid != ::geteuid() && ::fchown(created.get(), model.st_uid, model.st_gid) != 0 &&
       errno != EPERM)
-    owned = private_file_error(path);
-  ::close(created);
-  return owned;
+    return private_file_error(path);
+  return {};
 }
 
 }  // namespace
