@@ -99,5 +99,21 @@ TEST_F(ServiceStore, RootUsesLinkedDataAndPartitionDirectories) {
   EXPECT_EQ(owners_in(home_.string()), std::set<uid_t>{kService});
 }
 
+TEST_F(ServiceStore, TheServiceReplacesTemporaryFilesThatAKillLeftToRoot) {
+  ASSERT_TRUE(std::filesystem::remove(data_ + "/a-0/" + std::string(kSidecarFile)));
+  for (const std::string& path :
+       {data_ + "/a-0/" + staged_file_name(kSidecarFile),
+        data_ + '/' + staged_file_name("recovery-point-offset-checkpoint")})
+    ASSERT_TRUE(std::ofstream(path).is_open());
+
+  const int code = run_in_child([&] {
+    if (::setuid(kService) != 0) return 1;
+    const Status sent = send_and_close();
+    return sent.ok() ? 0 : check(false, to_string(sent.error()));
+  });
+
+  EXPECT_EQ(code, 0);
+}
+
 }  // namespace
 }  // namespace oncelog::testing::service_owner_test
