@@ -83,11 +83,13 @@ target_link_libraries(oncelog_corruption_tests PRIVATE oncelog_test_support once
 # The bytes and syncs that each public call costs.
 oncelog_add_tests(oncelog_cost_tests unit
   cost/broker_call_cost_test.cc
+  cost/call_counter.cc
   cost/job_cost_test.cc
   cost/cost_test.cc
   cost/cost_world.cc
   cost/interrupted_work_test.cc
   cost/restart_cost_test.cc
+  cost/system_call_cost_test.cc
   cost/tiered_rows.cc
   cost/transaction_rows.cc)
 target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -13,8 +13,16 @@ namespace oncelog {
 
 class DescriptorCheck {
  public:
-  /// `existing` further logs are about to be opened.
-  DescriptorCheck(FileSystem& files, const LogRegistry& registry, std::size_t existing);
+  /// The logs that are about to be opened, apart from internal ones.
+  struct Planned {
+    std::size_t existing = 0;
+    std::size_t created = 0;
+    bool opens_backend = false;  ///< which goes on to open both internal topics
+    bool has_journal = false;
+    std::string data_dir;  ///< of one of the new logs
+  };
+
+  DescriptorCheck(FileSystem& files, const LogRegistry& registry, const Planned& planned);
 
   /// Counts the topic's new logs if they fit. Errors: kIo with EMFILE.
   Status add(const std::string& topic, std::size_t logs);

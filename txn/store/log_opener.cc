@@ -383,17 +383,21 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
 /// Fails the new logs of each topic that does not fit. Internal topics are never refused.
 void LogOpener::check_descriptors(std::span<Opening> openings) const {
   std::map<std::string, std::vector<Opening*>> new_topics;
-  std::size_t existing = 0;
+  DescriptorCheck::Planned planned;
+  planned.has_journal = options_.commit == CommitStrategy::kSharedJournal;
   for (Opening& opening : openings) {
     if (!opening.status.ok() || is_internal_topic(opening.name.topic)) continue;
     if (opening.create_in == nullptr) {
-      ++existing;
+      ++planned.existing;
     } else {
+      ++planned.created;
+      planned.data_dir = opening.create_in->path();
+      if (opening.wanted->listed != nullptr) planned.opens_backend = true;
       new_topics[opening.name.topic].push_back(&opening);
     }
   }
   if (new_topics.empty()) return;
-  DescriptorCheck descriptors(io_.files(), registry_, existing);
+  DescriptorCheck descriptors(io_.files(), registry_, planned);
   const auto refuse = [](const std::vector<Opening*>& logs, const Status& why) {
     for (Opening* const opening : logs) {
       opening->status = why;

@@ -1,9 +1,13 @@
-// The descriptor limit of a process that has several stores.
+// The real descriptor limit, which a store shares with the rest of its process.
+#include <fcntl.h>
 #include <sys/resource.h>
 
 #include <cerrno>
 #include <filesystem>
 
+#include "oncelog/forwarding_io.h"
+
+#include "storage/io/unique_fd.h"
 #include "tests/support/temp_directory.h"
 #include "tests/txn/client/backend_fixture.h"
 
@@ -31,6 +35,85 @@ TEST_F(SharedDescriptors, RefuseATopicThatDoesNotFitWithTheLogsOfAnotherStore) {
   EXPECT_FALSE(std::filesystem::exists(home.path() / "second/b-109"));
   EXPECT_OK(Backend::open_at(home.path() / "second", {{"b", 20}}));
   EXPECT_OK(first.close());
+}
+
+/// A store on a file system without shared syncs, whose logs need no other descriptors.
+class FreeDescriptors : public SharedDescriptors {
+ protected:
+  class Files final : public ForwardingFileSystem {
+   public:
+    using ForwardingFileSystem::ForwardingFileSystem;
+    Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(const std::string&) override {
+      return std::unique_ptr<FileSystemSync>();
+    }
+  };
+  class Machine final : public ForwardingIo {
+   public:
+    explicit Machine(const std::shared_ptr<Io>& io) : ForwardingIo(io), files_(io->files()) {}
+    FileSystem& files() override { return files_; }
+
+   private:
+    Files files_;
+  };
+
+  StoreOptions options() const {
+    StoreOptions options;
+    options.data_dirs = {home_.path("data")};
+    options.io = machine_;
+    options.driver = Driver::kCaller;
+    options.background = false;
+    options.recovery_threads = 1;
+    return options;
+  }
+  /// The descriptors that are free while the empty store is open.
+  std::int32_t count_free() const {
+    const std::shared_ptr<Store> store = Store::open(options()).value();
+    std::vector<UniqueFd> taken;
+    do {
+      taken.emplace_back(::open(home_.path().c_str(), O_PATH | O_CLOEXEC));
+    } while (taken.back().valid());
+    return static_cast<std::int32_t>(taken.size()) - 1;
+  }
+  static Status create_topic(Store& store, std::int32_t partitions) {
+    std::vector<NewLog> logs;
+    logs.reserve(static_cast<std::size_t>(partitions));
+    for (std::int32_t partition = 0; partition < partitions; ++partition)
+      logs.push_back({.name = {"t", partition}});
+    for (const OpenOutcome& outcome : store.create_logs(logs))
+      ONCELOG_TRY(outcome.log.status());
+    return {};
+  }
+
+  const test::TempDirectory home_;
+  const std::shared_ptr<Io> machine_ =
+      std::make_shared<Machine>(make_system_io({.backend = IoBackend::kPosix}).value());
+};
+
+TEST_F(FreeDescriptors, AllButOneCanHoldNewLogs) {
+  const std::int32_t available = count_free();
+  const std::shared_ptr<Store> store = Store::open(options()).value();
+
+  EXPECT_EQ(create_topic(*store, available).error().sys_errno, EMFILE);
+  EXPECT_TRUE(store->logs().empty());
+  EXPECT_OK(create_topic(*store, available - 1));
+}
+
+TEST_F(FreeDescriptors, ABackendKeepsTwoMoreForItsInternalTopics) {
+  const std::int32_t available = count_free();
+
+  EXPECT_EQ(Backend::open(options(), {{"t", available - 2}}).error().sys_errno, EMFILE);
+  EXPECT_FALSE(std::filesystem::exists(home_.path("data/t-0")));
+  EXPECT_OK(Backend::open(options(), {{"t", available - 3}}));
+}
+
+TEST_F(FreeDescriptors, AreNotReducedByOneAboveTheLimit) {
+  const std::int32_t available = count_free();
+  ASSERT_NO_FATAL_FAILURE(TearDown());
+  const UniqueFd inherited(::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 250));
+  ASSERT_NO_FATAL_FAILURE(SetUp());
+
+  ASSERT_TRUE(inherited.valid());
+  EXPECT_OK(create_topic(*Store::open(options()).value(), available - 1));
 }
 
 }  // namespace

@@ -1,0 +1,19 @@
+// Counts the system calls on files that a piece of code makes, in all its threads.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <vector>
+
+namespace oncelog::testing {
+
+/// Runs `body` in a traced child, and returns one count for each of its calls of `begin_count`.
+/// Returns nothing if the machine allows no tracing, and no counts if `body` returns false.
+/// REQUIRES: this process has one thread.
+std::optional<std::vector<std::size_t>> count_file_calls(const std::function<bool()>& body);
+
+/// Ends the previous count, if there is one. Call it only in the `body`.
+void begin_count();
+
+}  // namespace oncelog::testing
