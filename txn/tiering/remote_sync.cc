@@ -55,9 +55,9 @@ Error with_choice_of_history(const TierState& state, Error error) {
 /// After an unclean election or the loss of disks, the bucket can have the only copy of records
 /// that the switch was to keep, at offsets that were assigned again. Finding no contradiction is
 /// not proof, because a log that starts past the bucket's end has no batch that could show one.
-/// So a leader needs the last uploaded batch, which implies the same earlier records. It needs no
-/// proof only if all uploaded records were below its start when it turned tiered storage off. Its
-/// emptied copy has that start.
+/// So a leader needs the last uploaded batch, which implies the same earlier records. The one
+/// other proof is that it had those records, and started past them when it turned tiered storage
+/// off. Its emptied copy keeps that start, and the serial number.
 Result<bool> may_lack_uploads(const SyncStep& step) {
   const TierState& state = step.state();
   const RemoteManifest& manifest = step.stored().manifest;
@@ -67,7 +67,8 @@ Result<bool> may_lack_uploads(const SyncStep& step) {
                          (!manifest.segments.empty() && manifest.end > state.local.written_end));
   }
   if (!state.leader_epoch || manifest.segments.empty()) return false;
-  if (manifest.end <= std::min(state.copy->start, state.local.local_start.offset)) return false;
+  if (manifest.end <= std::min(state.copy->start, state.local.local_start.offset))
+    return !has_listed_last_segment(*state.copy, manifest);
   const Offset last = manifest.last_batch.last_offset;
   if (last < state.local.local_start.offset || last >= state.local.written_end) return true;
   ONCELOG_TRY_ASSIGN(const RemoteManifest::LastBatch own, read_last_batch(step.core(), last));
@@ -153,6 +154,11 @@ Result<bool> RemoteSync::sync() {
   if (Status applies = check_start_applies(state_, stored_.manifest, step_.bucket()); !applies.ok())
     return with_choice_of_history(state_, std::move(applies).error());
   ONCELOG_TRY(owns);
+  // During a switch, the objects of records that the log never had wait for `may_lack_uploads`.
+  if (state_.is_replica() && state_.mode() == TierMode::kHeld &&
+      agreement.start >= stored_.manifest.end &&
+      !has_listed_last_segment(*state_.copy, stored_.manifest))
+    return false;
   if (would_delete_uncompared(step_)) {
     if (!state_.leader_epoch) return false;  // a follower gets the start from its leader
     ONCELOG_TRY(stale_.keep_deleted_records());

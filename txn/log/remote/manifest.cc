@@ -191,6 +191,18 @@ void truncate_manifest(RemoteManifest& manifest, Offset end) {
   set_manifest_epochs(manifest, merge_epochs(manifest, {}));
 }
 
+void forget_serial_from(RemoteManifest& copy, Offset end) {
+  for (const RemoteSegment& segment : copy.segments) {
+    if (segment.end_offset > end)
+      copy.serial = std::min(copy.serial, serial_of_object(segment.name).value_or(1) - 1);
+  }
+}
+
+bool has_listed_last_segment(const RemoteManifest& copy, const RemoteManifest& manifest) {
+  return manifest.segments.empty() ||
+         copy.serial >= serial_of_object(manifest.segments.back().name);
+}
+
 void reset_manifest(RemoteManifest& manifest, Offset offset) {
   manifest.start = manifest.end = offset;
   manifest.last_batch = {};

@@ -40,6 +40,12 @@ std::optional<std::int64_t> serial_of_object(std::string_view name);
 void raise_manifest_start(RemoteManifest& manifest, Offset start);
 /// Drops the records from `end` on. Only for a copy: the bucket's manifest is never truncated.
 void truncate_manifest(RemoteManifest& manifest, Offset end);
+/// For a replica that loses its records from `end` on: lowers the serial number of its copy below
+/// that of every manifest that lists them.
+void forget_serial_from(RemoteManifest& copy, Offset end);
+/// Whether a replica has agreed with the last segment of `manifest`, and has not lost its records
+/// since. That still shows after the log start has passed them.
+bool has_listed_last_segment(const RemoteManifest& copy, const RemoteManifest& manifest);
 /// Drops all records, and restarts at `offset`.
 void reset_manifest(RemoteManifest& manifest, Offset offset);
 /// Appends a segment. `local` has the leader epochs of its batches.

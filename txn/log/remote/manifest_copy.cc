@@ -37,6 +37,10 @@ void ManifestCopy::require_position_of(const RemoteManifest& manifest) {
   required_epoch_ = manifest.writer_epoch;
 }
 
+bool ManifestCopy::is_replica() const {
+  return metadata_.options().effective_visibility() == Visibility::kEmbedder;
+}
+
 bool ManifestCopy::is_held() const {
   const Ptr copy = get();
   return copy != nullptr && hold_of(*copy) != Hold::kNone;
@@ -114,6 +118,7 @@ Offset ManifestCopy::on_load(const LoadedLog& loaded) {
   sync_->history = BucketHistory::kUnknown;
   if (copy->end > loaded.log_end) {
     const auto truncated = std::make_shared<RemoteManifest>(*copy);
+    if (is_replica()) forget_serial_from(*truncated, loaded.log_end);
     truncate_manifest(*truncated, loaded.log_end);
     copy = truncated;
     is_saved_ = false;
@@ -132,6 +137,7 @@ void ManifestCopy::ensure_saved(const Done& done) {
 void ManifestCopy::reset(Offset offset, const Done& done) {
   if (!is_tiered()) return done({});
   const auto copy = std::make_shared<RemoteManifest>(*stored());
+  if (is_replica()) forget_serial_from(*copy, offset);
   reset_manifest(*copy, offset);
   save(copy, true, done);
 }

@@ -110,6 +110,7 @@ class ManifestCopy {
  private:
   using Start = std::function<void(const Done&)>;
 
+  bool is_replica() const;
   void save_edit(ManifestEdit edit, const LogOptions& next, Done done);
   void enqueue(Start start, Done done);
   Task<Status> run_change(Start start);

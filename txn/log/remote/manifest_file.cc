@@ -126,6 +126,7 @@ Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name
     set_own_hold(copy);
   const bool is_recreated = !stored_mode_ && !is_usable && loaded.log_end == 0;
   is_stale_ = is_wanted() && !is_replica() && (is_recreated || copy.end > loaded.log_end);
+  if (is_replica()) forget_serial_from(copy, loaded.log_end);
   truncate_manifest(copy, loaded.log_end);
   const bool is_changed = is_wanted() ? copy != before
                                       : !before.segments.empty() ||
