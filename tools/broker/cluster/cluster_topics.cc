@@ -428,19 +428,21 @@ void ClusterTopics::discard(const TopicPartition& name) {
 
 /// If the name is assigned to this broker again meanwhile, its creation finds the directory.
 void ClusterTopics::remove_once_uploaded(const Log& log, const TopicId& id) {
+  const auto is_topic_deleted = [this, topic_name = log.name().topic, id] {
+    const auto topic = image_.topics.find(topic_name);
+    return topic == image_.topics.end() || topic->second.id != id;
+  };
   const auto checked = [this, name = log.name(), id](const Status& uploaded) {
     if (held_.contains(name) || assigned_topic(name) != nullptr) return;
-    const auto topic = image_.topics.find(name.topic);
-    LogRemoval removal{name, false, kReassigned, id};
-    if (!uploaded.ok() && topic != image_.topics.end() && topic->second.id == id) {
-      removal.keeps_files = true;
+    LogRemoval removal{name, !uploaded.ok(), kReassigned, id};
+    if (!uploaded.ok()) {
       removal.reason +=
           text(", but may have the last copy of uploaded records: {}", to_string(uploaded.error()));
     }
     removals_.push_back(std::move(removal));
     start_batch();
   };
-  reassigned_.check({log.directory(), {log.name(), log.topic_id()}}, checked);
+  reassigned_.check({log.directory(), {log.name(), log.topic_id()}}, is_topic_deleted, checked);
 }
 
 /// A damaged replica first gets a repair of its segments, which leaves `batch` unchanged.

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "oncelog/partition_files.h"
 
@@ -80,8 +81,9 @@ ReassignedReplicas::ReassignedReplicas(Loop& loop, std::shared_ptr<ObjectStore> 
                                        std::shared_ptr<Io> io)
     : loop_(loop), bucket_(std::move(bucket)), io_(std::move(io)), timer_(loop) {}
 
-void ReassignedReplicas::check(GivenUpDirectory directory, Checked done) {
-  waiting_.push_back({std::move(directory), std::move(done)});
+void ReassignedReplicas::check(GivenUpDirectory directory, std::function<bool()> is_topic_deleted,
+                               Checked done) {
+  waiting_.push_back({std::move(directory), std::move(is_topic_deleted), std::move(done)});
   if (waiting_.size() == 1) check_next();
 }
 
@@ -103,20 +105,32 @@ void ReassignedReplicas::check_next() {
 
 void ReassignedReplicas::on_checked(const Status& status) {
   if (stop_.stop_requested()) return;
-  if (!status.ok() && status.error().code == ErrorCode::kRemoteUnavailable) {
-    for (Waiting& it : waiting_) {
-      if (std::exchange(it.is_reported, true)) continue;
-      log_event(Level::kWarn, "remote_failed", to_string(it.directory.log.name),
-                text("the replica was reassigned, but {} is kept until the bucket has listed its "
-                     "uploaded records: {}",
-                     it.directory.path, to_string(status.error())));
-    }
-    return timer_.start(kUploadedCopiesRetryMs, [this] { check_next(); });
-  }
-  const Checked done = std::move(waiting_.front().done);
+  const bool has_outage = !status.ok() && status.error().code == ErrorCode::kRemoteUnavailable;
+  if (has_outage) return wait_for_bucket(status.error());
+  const Waiting checked = std::move(waiting_.front());
   waiting_.pop_front();
   check_next();
-  done(status);
+  checked.done(checked.is_topic_deleted() ? Status() : status);
+}
+
+void ReassignedReplicas::wait_for_bucket(const Error& failure) {
+  std::vector<Checked> deleted;
+  for (Waiting& it : std::exchange(waiting_, {})) {
+    if (it.is_topic_deleted()) {
+      deleted.push_back(std::move(it.done));
+      continue;
+    }
+    if (!std::exchange(it.is_reported, true)) {
+      log_event(Level::kWarn, "remote_failed", to_string(it.directory.log.name),
+                text("the replica was reassigned, but {} is kept until the bucket has listed its "
+                     "uploaded records; the bucket's last failure is: {}",
+                     it.directory.path, to_string(failure)));
+    }
+    waiting_.push_back(std::move(it));
+  }
+  if (!waiting_.empty()) timer_.start(kUploadedCopiesRetryMs, [this] { check_next(); });
+  for (const Checked& done : deleted)
+    done({});
 }
 
 }  // namespace oncelog::tools::broker

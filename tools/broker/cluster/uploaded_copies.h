@@ -54,19 +54,22 @@ class ReassignedReplicas {
   ReassignedReplicas& operator=(const ReassignedReplicas&) = delete;
   ~ReassignedReplicas() { stop(); }
 
-  void check(GivenUpDirectory directory, Checked done);
+  /// Once `is_topic_deleted` returns true, the check succeeds without the bucket.
+  void check(GivenUpDirectory directory, std::function<bool()> is_topic_deleted, Checked done);
   /// No callback runs afterwards.
   void stop();
 
  private:
   struct Waiting {
     GivenUpDirectory directory;
+    std::function<bool()> is_topic_deleted;
     Checked done;
     bool is_reported = false;
   };
 
   void check_next();
   void on_checked(const Status& status);
+  void wait_for_bucket(const Error& failure);
 
   Loop& loop_;
   const std::shared_ptr<ObjectStore> bucket_;

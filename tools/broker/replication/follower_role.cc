@@ -275,19 +275,22 @@ BucketHistory FollowerRole::history() const {
 /// That happens after a controller has returned from a snapshot, and has assigned its epochs again.
 /// Only the bucket shows it: one of the two logs has the bucket's records, and the other does not.
 /// If both differ from the bucket, the partition has diverged as a whole, and nothing is replaced.
-/// A change of the bucket during this role does not count, because an idle leader may not have
-/// seen it. Once in an epoch is enough, because a leader changes its history only when one starts.
-Offset FollowerRole::first_forked() const {
-  if (fetcher_ == nullptr || has_refetched_ || leader_forked_from_ == kLeaderMayBeForked ||
-      !log_->remote_state().manifest || tiering_exit_->is_pending())
-    return kNoOffset;
+///
+/// The two read the bucket at different times, so a change of the bucket during this role does not
+/// count. Once in an epoch is enough, because a leader changes its history only when one starts.
+Offset FollowerRole::first_forked() {
+  if (fetcher_ == nullptr || has_leaders_history_ || !leader_forked_from_) return kNoOffset;
+  const RemoteState remote = log_->remote_state();
+  if (!remote.manifest) return kNoOffset;
   const BucketHistory own = history();
   const LogOffsets offsets = log_->offsets();
-  if (leader_forked_from_ >= 0) {
-    const bool differs = own == BucketHistory::kForked || own == BucketHistory::kChanged;
-    const bool has_uploaded = offsets.remote_end > std::max(leader_forked_from_, offsets.log_start);
-    return !differs && has_uploaded ? std::max(leader_forked_from_, offsets.log_start) : kNoOffset;
+  if (*leader_forked_from_ >= 0) {
+    has_leaders_history_ = own == BucketHistory::kForked || own == BucketHistory::kChanged;
+    const Offset first = std::max(*leader_forked_from_, offsets.log_start);
+    return !has_leaders_history_ && offsets.remote_end > first ? first : kNoOffset;
   }
+  // After `oncelog remote adopt`, the operator has already chosen the bucket.
+  if (*leader_forked_from_ != kLeaderIsNotForked && !remote.awaits_bucket) return kNoOffset;
   const bool differs =
       own == BucketHistory::kForked || (own == BucketHistory::kChanged && had_changed_bucket_);
   return differs ? std::max(offsets.remote_end, offsets.local_start) : kNoOffset;
@@ -320,7 +323,7 @@ void FollowerRole::refetch_forked_records(Offset first) {
                    first, end - 1, *directory));
     repair({LogRepair::Kind::kTruncate, first}, "the leader has other records",
            [](FollowerRole& role) {
-             role.has_refetched_ = true;
+             role.has_leaders_history_ = true;
              role.become(Phase::kReady);
            });
   };

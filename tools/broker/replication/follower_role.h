@@ -96,7 +96,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void on_error(KafkaError error);
   void restart_from_remote(const std::string& cause);
   BucketHistory history() const;
-  Offset first_forked() const;
+  Offset first_forked();
   void confirm_fork();
   void refetch_forked_records(Offset first);
   void read_age();
@@ -116,12 +116,12 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   const LeaderEpoch epoch_;
   Loop* loop_;                  // runs its callbacks and timers: the fetcher's, if it ever had one
   Fetcher* fetcher_ = nullptr;  // null without a leader, and once retired
-  const bool had_changed_bucket_;  // BucketHistory::kChanged, when the role began
-  Offset leader_forked_from_ = kLeaderMayBeForked;
+  const bool had_changed_bucket_;             // BucketHistory::kChanged, when the role began
+  std::optional<Offset> leader_forked_from_;  // as of its last good response
   Phase phase_ = Phase::kBusy;
   bool is_retired_ = false;
   bool is_deleting_ = false;
-  bool has_refetched_ = false;
+  bool has_leaders_history_ = false;  // it has fetched again, or shares the leader's fork
   bool waits_for_bucket_ = false;
   std::function<void()> idle_;
   std::int64_t segment_bytes_ = 0;

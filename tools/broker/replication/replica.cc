@@ -293,13 +293,13 @@ void Replica::resign_if_behind_bucket() {
 /// agreement from before this epoch's claim of the manifest may be outdated.
 void Replica::report_fork() {
   if (!leader_) return;
-  Offset from = kLeaderIsNotForked;
+  Offset from = kLeaderMayBeForked;
   if (const auto copy = log_->remote_state().manifest) {
     const BucketHistory history = bucket_history(*context_->options.store, name());
     if (history == BucketHistory::kForked) {
       from = copy->end;
-    } else if (history != BucketHistory::kSame || copy->writer_epoch != state_.leader_epoch) {
-      from = kLeaderMayBeForked;
+    } else if (history == BucketHistory::kSame && copy->writer_epoch == state_.leader_epoch) {
+      from = kLeaderIsNotForked;
     }
   }
   if (std::exchange(forked_from_, from) != from) arrivals_->notify();

@@ -158,7 +158,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   LeaderEpoch elected_since_ = kNoLeaderEpoch;  // -1 unless the metadata names this broker
   LeaderEpoch resigned_epoch_ = kNoLeaderEpoch;
   LeaderEpoch takeover_epoch_ = kNoLeaderEpoch;  // the last that began with a takeover
-  Offset forked_from_ = kNoOffset;
+  Offset forked_from_ = kNoOffset;               // set when it starts to lead
   WaitId resignation_poll_ = 0;
   std::shared_ptr<LeaderRole> leader_;
   std::shared_ptr<FollowerRole> follower_;

@@ -202,6 +202,24 @@ TEST_F(TieredHistories, AFollowerWithTheBucketsRecordsTakesThoseOfItsDivergedLea
   expect_everywhere(with_forked(3));
 }
 
+TEST_F(TieredHistories, AFollowerThatReadsTheReplacedManifestBeforeItsLeaderKeepsItsRecords) {
+  configure("local.retention.bytes", std::nullopt);
+  return_from_snapshots();
+  const auto copy = log(1)->remote_state().manifest;
+  append_forked(3);
+  ASSERT_EQ(leader(), 2);
+  end_outage();
+  cluster_.run_for(60'000);  // the leader's pause between attempts is now at its longest
+  ASSERT_LT(log(2)->offsets().remote_end, copy->end);
+
+  bucket_->write("t-0/" + copy->log.topic_id + "/manifest", encode_manifest(*copy));
+  log(1)->sync_remote([](const Status&) {});
+  cluster_.run_for(35'000);
+
+  expect_everywhere(with_forked(3));
+  EXPECT_FALSE(has_logged("committed_records_truncated"));
+}
+
 TEST_F(TieredHistories, AClonesUploadsReplaceNothingOnRunningReplicas) {
   fill({"a"});
   const simulation::LostFuture clone{.epoch = log(1)->leader_epoch(), .batches = 2};
@@ -222,10 +240,14 @@ TEST_F(TieredHistories, TurningTieringOnAgainKeepsServingTheRecordsSinceTheBucke
   for (const NodeId node : {1, 2, 3})
     elect(node);
 
+  lines_.clear();
+  cluster_.network().block(simulation::kFirstControllerNode, leader());  // its followers are first
   configure("remote.storage.enable", "true");
+  cluster_.network().heal();
   cluster_.run_for(15'000);
 
   expect_everywhere({"tail", "c"});
+  EXPECT_FALSE(has_logged("committed_records_truncated"));
   EXPECT_TRUE(has_logged("oncelog remote adopt"));
 }
 

@@ -84,6 +84,19 @@ TEST_F(TieredLastCopy, AReassignedReplicaOutlastsAnOutageAndARestartAndIsThenDel
   EXPECT_FALSE(has_directory(3, "/t-0"));
 }
 
+TEST_F(TieredLastCopy, TheDeletionOfItsTopicEndsTheWaitOfAReassignedReplica) {
+  fill({"a"});
+  set_outage(true);
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2}));
+  settle();
+  ASSERT_TRUE(has_directory(3, "/t-0/"));
+
+  cluster_.controller().delete_topic("t");
+  cluster_.run_for(5'000);
+
+  EXPECT_FALSE(has_directory(3, "/t-0"));
+}
+
 TEST_F(TieredLastCopy, AReplicaThatIsAssignedBackDuringItsCheckIsKept) {
   fill({"a"});
   set_outage(true);
@@ -161,7 +174,33 @@ TEST_F(TieredLastCopy, KeptObjectsOutlastALogStartThatPassesThem) {
   EXPECT_TRUE(has_logged("the objects are kept"));
 }
 
-TEST_F(TieredLastCopy, ObjectsBelowTheStartOfASwitchNeedNoProof) {
+TEST_F(TieredLastCopy, ADeletionDuringTheSwitchKeepsTheObjectsOfTruncatedRecords) {
+  configure("unclean.leader.election.enable", "true");
+  configure("min.insync.replicas", "1");
+  fill({"a"});
+  stop({3});
+  turn_off();
+  cluster_.run_for(2'000);
+  stop({2, 1});
+  cluster_.machine(3).wipe();
+  start_and_elect_uncleanly(3);
+  for (const char* const value : {"b", "c", "d"})
+    ASSERT_EQ(produce(value), KafkaError::kNone);
+  start({1});  // it stays tiered, because broker 2 is down
+  settle_isr({1, 3});
+  ASSERT_OK(log(3)->delete_records(2));
+  cluster_.run_for(2'000);
+
+  ASSERT_TRUE(cluster_.controller().move_leader(name_, 1));
+  cluster_.run_for(5'000);
+  start({2});
+  ASSERT_TRUE(await_untiered());
+  expect_everywhere({"d"});
+
+  EXPECT_TRUE(has_segment_objects());
+}
+
+TEST_F(TieredLastCopy, ALeaderDeletesTheObjectsOfItsOwnRecordsBelowTheStartOfTheSwitch) {
   fill({"a"});
   set_outage(true);
   turn_off();

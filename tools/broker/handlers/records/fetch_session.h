@@ -27,7 +27,7 @@ struct SessionPartition {
   Offset high_watermark = kNoOffset;
   Offset last_stable = kNoOffset;
   Offset log_start = kNoOffset;
-  Offset forked_from = kLeaderIsNotForked;
+  Offset forked_from = kLeaderMayBeForked;
   /// The log has no batch between the fetch offset and this one, because of compaction.
   Offset empty_until = kNoOffset;
   std::size_t item = 0;  ///< its index in the last request that examined it

@@ -37,9 +37,10 @@ inline constexpr std::uint32_t kLocalStartTag = 10'001;
 inline constexpr std::uint32_t kSwitchSerialTag = 10'002;
 inline constexpr std::uint32_t kForkedFromTag = 10'003;
 inline constexpr std::size_t kEarlierEpochsMax = 16;
-/// Two values of `forked_from`. The first is also that of a log without a bucket.
-inline constexpr Offset kLeaderIsNotForked = -1;
+/// Two values of `forked_from`. The first is that of a missing field: the leader has not compared
+/// its log with a bucket, is not tiered, or is of an earlier release.
 inline constexpr Offset kLeaderMayBeForked = -2;
+inline constexpr Offset kLeaderIsNotForked = -1;
 
 struct FetchPartitionsRequest {
   struct EpochEnd {
@@ -138,7 +139,7 @@ struct FetchPartitionsResponse {
     /// A `RemoteState::switch_serial` that the follower has not yet returned, or 0.
     std::int64_t switch_serial = 0;
     /// For a follower: the leader's records from this offset on can differ from its bucket's.
-    Offset forked_from = kLeaderIsNotForked;
+    Offset forked_from = kLeaderMayBeForked;
   };
   KafkaError error = KafkaError::kNone;
   std::int32_t session = 0;
@@ -173,7 +174,7 @@ inline void describe(Wire& wire, FetchPartitionsResponse::Partition& it) {
              {1, it.leader >= 0, leader},
              {kSwitchSerialTag, it.switch_serial > 0,
               [&](Wire& field) { field.int64(it.switch_serial); }},
-             {kForkedFromTag, it.forked_from != kLeaderIsNotForked,
+             {kForkedFromTag, it.forked_from != kLeaderMayBeForked,
               [&](Wire& field) { field.int64(it.forked_from); }}});
 }
 inline void describe(Wire& wire, FetchPartitionsResponse& it) {
