@@ -21,6 +21,16 @@ std::optional<std::size_t> descriptor_table_size() {
   return std::nullopt;
 }
 
+std::optional<std::size_t> count_descriptors() {
+  std::error_code error;
+  std::size_t count = 0;
+  for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
+       !error && entry != end; entry.increment(error))
+    ++count;
+  if (error || count == 0) return std::nullopt;
+  return count - 1;  // without that of the listing
+}
+
 std::size_t count_other_descriptors(const std::vector<std::string>& partition_directories,
                                     const std::string& data_dir, std::size_t limit) {
   constexpr std::size_t kOffsetDigits = 20;  // with which the files of a segment begin

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "oncelog/store.h"
 
@@ -19,7 +20,8 @@ class DescriptorCheck {
     std::size_t created = 0;
     bool opens_backend = false;  ///< which goes on to open both internal topics
     bool has_journal = false;
-    std::string data_dir;  ///< of one of the new logs
+    std::size_t threads = 1;             ///< that open logs at the next start
+    std::vector<std::string> data_dirs;  ///< all that have not failed; at least one
   };
 
   DescriptorCheck(FileSystem& files, const LogRegistry& registry, const Planned& planned);

@@ -391,12 +391,19 @@ void LogOpener::check_descriptors(std::span<Opening> openings) const {
       ++planned.existing;
     } else {
       ++planned.created;
-      planned.data_dir = opening.create_in->path();
       if (opening.wanted->listed != nullptr) planned.opens_backend = true;
       new_topics[opening.name.topic].push_back(&opening);
     }
   }
   if (new_topics.empty()) return;
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    if (!data_dir->has_failed()) planned.data_dirs.push_back(data_dir->path());
+  }
+  if (planned.data_dirs.empty()) return;
+  // The check matters only when the logs nearly reach the limit.
+  const std::size_t logs_max = io_.files().descriptor_limit();
+  planned.threads = std::max(options_.recovery_threads,
+                             threads_for_logs(io_, logs_max, directories_.data_dirs().size()));
   DescriptorCheck descriptors(io_.files(), registry_, planned);
   const auto refuse = [](const std::vector<Opening*>& logs, const Status& why) {
     for (Opening* const opening : logs) {

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
@@ -35,6 +36,31 @@ TEST_F(SharedDescriptors, RefuseATopicThatDoesNotFitWithTheLogsOfAnotherStore) {
   EXPECT_FALSE(std::filesystem::exists(home.path() / "second/b-109"));
   EXPECT_OK(Backend::open_at(home.path() / "second", {{"b", 20}}));
   EXPECT_OK(first.close());
+}
+
+TEST_F(SharedDescriptors, TheWidestAcceptedTopicOpensAgainWithSeveralDataDirectories) {
+  const test::TempDirectory home;
+  StoreOptions options;
+  for (int directory = 0; directory < 8; ++directory)
+    options.data_dirs.push_back(home.path("data" + std::to_string(directory)));
+  const auto open_and_close = [&options](std::int32_t partitions) -> Status {
+    ONCELOG_TRY_ASSIGN(const Backend backend, Backend::open(options, {{"t", partitions}}));
+    return backend.close();
+  };
+  const auto has_partitions = [&options] {
+    return std::ranges::any_of(options.data_dirs, [](const std::string& directory) {
+      return std::filesystem::exists(directory + "/t-0");
+    });
+  };
+
+  std::int32_t partitions = 160;
+  while (partitions > 100 && !open_and_close(partitions).ok()) {
+    ASSERT_FALSE(has_partitions()) << partitions << " partitions were accepted, but did not open";
+    --partitions;
+  }
+
+  EXPECT_GT(partitions, 100);
+  EXPECT_OK(open_and_close(partitions));
 }
 
 /// A store on a file system without shared syncs, whose logs need no other descriptors.
@@ -104,6 +130,17 @@ TEST_F(FreeDescriptors, ABackendKeepsTwoMoreForItsInternalTopics) {
   EXPECT_EQ(Backend::open(options(), {{"t", available - 2}}).error().sys_errno, EMFILE);
   EXPECT_FALSE(std::filesystem::exists(home_.path("data/t-0")));
   EXPECT_OK(Backend::open(options(), {{"t", available - 3}}));
+}
+
+TEST_F(FreeDescriptors, OneIsKeptForEachThreadThatOpensLogs) {
+  const std::int32_t available = count_free();
+  StoreOptions with_threads = options();
+  with_threads.recovery_threads = 4;
+  const std::shared_ptr<Store> store = Store::open(with_threads).value();
+
+  EXPECT_FALSE(create_topic(*store, available - 3).ok());
+  EXPECT_TRUE(store->logs().empty());
+  EXPECT_OK(create_topic(*store, available - 4));
 }
 
 TEST_F(FreeDescriptors, AreNotReducedByOneAboveTheLimit) {
