@@ -38,6 +38,13 @@ bool is_link_in_proc(const UniqueFd& link) {
   return ::fstatfs(link.get(), &found) == 0 && found.f_type == PROC_SUPER_MAGIC;
 }
 
+/// In an ordinary user's namespace, the machine's root appears under the overflow uid, like every
+/// user that is not mapped. It owns /proc/self, which shows 0 if this process is that root.
+bool is_root_owner(uid_t owner) {
+  struct stat self {};
+  return owner == 0 || (::lstat("/proc/self", &self) == 0 && self.st_uid == owner);
+}
+
 /// Resolves one path.
 class PathWalk {
  public:
@@ -127,6 +134,14 @@ class PathWalk {
   }
 
   Result<Entry> look_up(const std::string& name) {
+    if (is_exposed_ && !names_.empty() && user_links_.empty()) {
+      // The owner of this directory decides nothing, and the open fails for a link.
+      Entry entry;
+      entry.found.st_mode = S_IFDIR;
+      entry.held.reset(::openat(start(), (prefix_ + name).c_str(),
+                                O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC));
+      if (entry.held.valid()) return entry;
+    }
     struct stat found {};
     if (::fstatat(start(), (prefix_ + name).c_str(), &found, AT_SYMLINK_NOFOLLOW) != 0)
       return failure(errno);
@@ -163,7 +178,7 @@ class PathWalk {
     std::array<char, PATH_MAX> text{};
     const ssize_t bytes = ::readlinkat(link.held.get(), "", text.data(), text.size());
     if (bytes < 0) return failure(errno);
-    if (is_exposed_ && link.found.st_uid != 0)
+    if (is_exposed_ && !is_root_owner(link.found.st_uid))
       user_links_.push_back({shown_ + name, link.found.st_uid, names_.size()});
     ONCELOG_TRY(add_names({text.data(), static_cast<std::size_t>(bytes)}));
     return false;

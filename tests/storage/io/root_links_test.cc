@@ -1,5 +1,6 @@
 // The symbolic links that the system's FileSystem follows as root.
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -12,6 +13,7 @@
 #include <map>
 
 #include <gtest/gtest.h>
+#include <sched.h>
 
 #include "oncelog/io.h"
 
@@ -103,6 +105,21 @@ class RootLinks : public ::testing::TestWithParam<bool> {
       return body() ? 0 : 1;
     });
     if (code == kSandboxSkipped) GTEST_SKIP() << "cannot restrict a child process";
+    EXPECT_EQ(code, 0);
+  }
+
+  /// Runs `body` as root of a namespace in which only `user` is mapped, as `unshare -r` does.
+  void expect_in_namespace_of(uid_t user, const std::function<bool()>& body) {
+    io_.reset();
+    const int code = run_in_child([&] {
+      if (::setuid(user) != 0 || ::prctl(PR_SET_DUMPABLE, 1) != 0 ||
+          ::unshare(CLONE_NEWUSER) != 0 ||
+          !(std::ofstream("/proc/self/uid_map") << "0 " << user << " 1" << std::flush))
+        return kSandboxSkipped;
+      io_ = make_io();
+      return body() ? 0 : 1;
+    });
+    if (code == kSandboxSkipped) GTEST_SKIP() << "cannot create a user namespace";
     EXPECT_EQ(code, 0);
   }
 
@@ -269,6 +286,18 @@ TEST_P(RootLinks, AProcessThatHasGivenUpRootFollowsEveryLink) {
   add_link("data/link", "../private");
 
   expect_in_child([&] { return ::setuid(kService) == 0 && files().list(at("data/link")).ok(); });
+}
+
+TEST_P(RootLinks, RootOfAUsersNamespaceFollowsALinkOfTheMachinesRoot) {
+  add_link("link", "data", kRoot);
+
+  expect_in_namespace_of(kService, [&] { return open("link/own").ok(); });
+}
+
+TEST_P(RootLinks, TheRuleHoldsInANamespaceOfTheMachinesRoot) {
+  add_link("data/link", "../private/file");
+
+  expect_in_namespace_of(kRoot, [&] { return bool(refuses(open("data/link"), "data/link")); });
 }
 
 INSTANTIATE_TEST_SUITE_P(InheritOwnership, RootLinks, ::testing::Bool());

@@ -45,11 +45,12 @@ bool run_steps(Store& store) {
 }
 
 /// The calls of each of `kSteps`, for a topic of two partitions.
-std::optional<std::vector<std::size_t>> topic_calls_among(std::int32_t logs) {
+std::optional<std::vector<std::size_t>> topic_calls_among(std::int32_t logs,
+                                                          rlim_t descriptors = kDescriptors) {
   const test::TempDirectory directory;
   std::shared_ptr<Store> store;  // the child exits without closing it
   return count_file_calls([&] {
-    const rlimit limit{kDescriptors, kDescriptors};
+    const rlimit limit{descriptors, descriptors};
     if (::setrlimit(RLIMIT_NOFILE, &limit) != 0) return false;
     StoreOptions options;
     options.data_dirs = {directory.string()};
@@ -76,6 +77,42 @@ TEST(SystemCallCost, OfATopicDoesNotGrowWithTheStore) {
     EXPECT_GT(small->at(step), 0U) << kSteps.at(step);
     EXPECT_EQ(large.at(step), small->at(step)) << kSteps.at(step);
   }
+}
+
+TEST(SystemCallCost, OfATopicStaysLowWhenTheLogsUseHalfOfTheLimit) {
+  constexpr rlim_t kLimit = 8192;
+  constexpr std::size_t kListingCallsMax = 20;
+  if (rlimit limit{}; ::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max < kLimit)
+    GTEST_SKIP() << "needs ulimit -Hn " << kLimit;
+
+  const auto small = topic_calls_among(100, kLimit);
+  if (!small) GTEST_SKIP() << "cannot trace a child process";
+  const std::vector<std::size_t> large =
+      topic_calls_among(4100, kLimit).value_or(std::vector<std::size_t>());
+
+  ASSERT_EQ(small->size(), kSteps.size());
+  ASSERT_EQ(large.size(), kSteps.size());
+  EXPECT_LE(large.front(), small->front() + kListingCallsMax);
+}
+
+TEST(SystemCallCost, OfRootsPathIsTwoForEachDirectoryOfAUser) {
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+  const test::TempDirectory directory;
+  std::filesystem::create_directories(directory.path("a/b/c/d"));
+  ASSERT_EQ(::chown(directory.path().c_str(), 4321, 4321), 0);
+  std::shared_ptr<Io> io;
+
+  const auto counts = count_file_calls([&] {
+    io = make_system_io({.backend = IoBackend::kPosix}).value();
+    begin_count();
+    if (!io->files().open(directory.path("a/file"), OpenMode::kCreate).ok()) return false;
+    begin_count();
+    return io->files().open(directory.path("a/b/c/d/file"), OpenMode::kCreate).ok();
+  });
+
+  if (!counts) GTEST_SKIP() << "cannot trace a child process";
+  ASSERT_EQ(counts->size(), 2U);
+  EXPECT_EQ(counts->back() - counts->front(), 3U * 2);
 }
 
 TEST(SystemCallCost, OfAnOrdinaryUsersPathDoesNotIncludeItsDirectories) {
