@@ -15,6 +15,7 @@
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/links.h"
 #include "tools/common/open_file_limit.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
@@ -39,7 +40,20 @@ struct RecoverArguments {
 
 /// `Store::open` would create a missing directory, and format an unrelated one. It also takes the
 /// lock, but --cold evicts the files before that, which would slow down a running broker.
+/// Sidecars are renamed and deleted without the I/O interface, also in linked partitions.
+Status check_partition_links(const std::string& data_dir) {
+  ONCELOG_TRY(check_links_into(data_dir));
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(data_dir, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (std::error_code ignored; entry->is_directory(ignored))
+      ONCELOG_TRY(check_links_into(entry->path()));
+  }
+  return {};
+}
+
 Status check_existing(const std::string& data_dir) {
+  ONCELOG_TRY(check_partition_links(data_dir));
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
   ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), data_dir));
   if (!listing.is_data_dir || listing.partitions.empty()) {

@@ -13,6 +13,7 @@
 #include <new>
 #include <system_error>
 
+#include "storage/io/path_guard.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/links.h"
 #include "tools/common/scratch_cleanup.h"
@@ -65,14 +66,18 @@ Result<std::string> read_remaining_text(std::FILE* file, const std::string& path
 }  // namespace
 
 Result<std::string> read_text_file(const std::string& path) {
-  std::FILE* const file = path == "-" ? stdin : std::fopen(path.c_str(), "rb");
-  if (file == nullptr) {
-    const int number = errno;
-    return io_file_error(number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
-                         "cannot read the file", path, number);
+  if (path == "-") return read_remaining_text(stdin, path);
+  Result<UniqueFd> opened = PathGuard().open(path, O_RDONLY, 0, "cannot read the file");
+  if (!opened.ok()) {
+    Error error = opened.error();
+    error.code = error.sys_errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo;
+    return error;
   }
+  std::FILE* const file = ::fdopen(opened->get(), "rb");
+  if (file == nullptr) return io_file_error(ErrorCode::kIo, "cannot read the file", path, errno);
+  static_cast<void>(opened->release());
   Result<std::string> text = read_remaining_text(file, path);
-  if (file != stdin) std::fclose(file);
+  std::fclose(file);
   return text;
 }
 

@@ -10,7 +10,7 @@
 
 namespace oncelog::tools {
 
-/// The whole file, up to 256 MiB; "-" is standard input.
+/// The whole file, up to 256 MiB; "-" is standard input. Root follows links as a PathGuard does.
 Result<std::string> read_text_file(const std::string& path);
 
 /// The path of a helper program: in the directory of this program, as in a build tree, or else in

@@ -3,6 +3,8 @@
 
 #include <array>
 
+#include "oncelog/io.h"
+
 #include "tests/tools/writes/broker_directory.h"
 
 namespace oncelog::tools::run_as_root_test {
@@ -117,6 +119,50 @@ TEST_F(CommandAsRoot, WritesNoOutputThroughALinkToRootsFiles) {
   expect_refusal("demo --dir home/out/demo", "home/out");
   expect_refusal("demo pipeline --dir home/out/demo", "home/out");
   expect_refusal("script /dev/stdin --dir home/out/script </dev/null", "home/out");
+}
+
+TEST_F(CommandAsRoot, TestsAndMeasuresNothingThroughALinkToRootsFiles) {
+  fs::create_directories("home/out");
+  put("home/file", "of root");
+  give("home", kService);
+  replace_with_link("home/out", 0);
+  replace_with_link("home/file", 0);
+  const std::string tester = "torture run --states 2 --workload 'echo a >f' --check false ";
+
+  expect_refusal("torture replay 1 --history home/file", "home/file");
+  expect_refusal(tester + "--html home/file", "home/file");
+  expect_refusal(tester + "--keep home/out/kept", "home/out");
+  expect_refusal("torture power --write home/out/store --ack acks --seconds 1", "home/out");
+  expect_refusal("torture power --verify home/out --ack acks", "home/out");
+  expect_refusal("torture disk --seconds 1 --keep home/out", "home/out");
+  expect_refusal("bench disk home/out", "home/out");
+  expect_refusal("bench recover --existing home/out", "home/out");
+  expect_refusal("bench report home/file", "home/file");
+  expect_refusal("script home/file", "home/file");
+  if (!make_system_io({.backend = IoBackend::kUring}).ok()) return;
+  expect_refusal("torture kill --seconds 1 --workers 1 --dir home/out/kill", "home/out");
+}
+
+TEST_F(CommandAsRoot, DoesNotCreateTheTargetOfAReportOrHistory) {
+  fs::create_symlink("../private/created", "data/out");
+  give("data/out", kService);
+
+  for (const char* const command : {"torture replay 1 --history data/out",
+                                    "torture run --workload true --check true --html data/out"})
+    EXPECT_TRUE(mentions(run(command, 2), "data/out, because its owner"));
+  EXPECT_TRUE(fs::is_empty("private"));
+}
+
+TEST_F(CommandAsRoot, ReadsAFileOfAKubernetesVolumeAndStandardInput) {
+  fs::create_directories("volume/..2027_01_04");
+  fs::permissions("volume", fs::perms(03777));
+  put("volume/..2027_01_04/script", "");
+  fs::create_symlink("..2027_01_04", "volume/..data");
+  fs::create_symlink("..data/script", "volume/script");
+
+  run("script volume/script");
+  run("script /dev/stdin <volume/script");
+  run("script /dev/fd/7 7<volume/script");
 }
 
 TEST_F(CommandAsRoot, WorksInLinkedDataAndPartitionDirectoriesOfTheService) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/common/links.h"
 #include "tools/common/text.h"
 #include "tools/torture/commands/history_option.h"
 #include "tools/torture/commands/progress_line.h"
@@ -112,6 +113,9 @@ void print_report(const TortureDiskArguments& options, const DiskReport& report)
 }
 
 int run_disk(const TortureDiskArguments& options) {
+  for (const std::string& directory : {options.keep, options.copy}) {
+    if (const Status links = check_links_into(directory); !links.ok()) return fail(links.error());
+  }
   std::optional<DiskReport> report = plan_of(options.file_systems);
   if (!report) {
     print_error("--fs takes a comma-separated subset of ext4,xfs,btrfs");

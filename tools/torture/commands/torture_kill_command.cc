@@ -12,6 +12,7 @@
 #include "oncelog/io.h"
 
 #include "tools/common/io_files.h"
+#include "tools/common/links.h"
 #include "tools/common/text.h"
 #include "tools/torture/commands/guarantee_report.h"
 #include "tools/torture/commands/history_option.h"
@@ -159,6 +160,8 @@ int run(const TortureKillArguments& options) {
     if (code == kExitDamaged) temporary->keep();
     return code;
   }
+  if (const Status links = check_links_into(options.directory); !links.ok())
+    return fail(links.error());
   std::filesystem::create_directories(options.directory, error);
   if (!error && !std::filesystem::is_empty(options.directory, error) && !error) {
     print_error(options.directory + ": --dir is not empty");

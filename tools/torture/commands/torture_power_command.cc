@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "tools/common/io_files.h"
+#include "tools/common/links.h"
 #include "tools/common/text.h"
 #include "tools/torture/check/history_writer.h"
 #include "tools/torture/commands/guarantee_report.h"
@@ -208,6 +209,9 @@ int run(const TorturePowerArguments& options) {
   if (std::error_code missing; std::filesystem::equivalent(options.history, options.ack, missing)) {
     print_error("--history would overwrite the --ack file");
     return kExitTrouble;
+  }
+  for (const std::string& directory : {options.write, options.verify}) {
+    if (const Status links = check_links_into(directory); !links.ok()) return fail(links.error());
   }
   if (options.collect) return run_collect(options);
   return options.write.empty() ? run_verify(options) : run_write(options);

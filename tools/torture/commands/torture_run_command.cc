@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tools/common/html/page.h"
+#include "tools/common/links.h"
 #include "tools/common/text.h"
 #include "tools/torture/commands/history_option.h"
 #include "tools/torture/commands/progress_line.h"
@@ -101,6 +102,9 @@ Result<crash_test::TestOptions> plan_program(const TortureRunArguments& argument
 int run_users_program(const TortureRunArguments& arguments) {
   Result<crash_test::TestOptions> options = plan_program(arguments);
   if (!options.ok()) return fail(options.error());
+  for (const std::string& directory : {options->keep, options->replay}) {
+    if (const Status links = check_links_into(directory); !links.ok()) return fail(links.error());
+  }
   if (const Status path = check_report_path(arguments.html); !path.ok()) return fail(path.error());
   ProgressLine line;
   options->on_progress = [&](std::string_view progress) { line.show(progress); };

@@ -14,6 +14,7 @@
 
 #include "storage/base/xxh3.h"
 #include "storage/io/os_error.h"
+#include "storage/io/path_guard.h"
 #include "tools/common/byte_reader.h"
 
 namespace oncelog::torture::disk {
@@ -114,11 +115,19 @@ struct CloseFile {
 };
 using OwnedFile = std::unique_ptr<std::FILE, CloseFile>;
 
+Result<OwnedFile> open_log_file(const std::string& path, int flags, const char* what) {
+  ONCELOG_TRY_ASSIGN(UniqueFd opened, PathGuard().open(path, flags, 0666, what));
+  OwnedFile file(::fdopen(opened.get(), flags == O_RDONLY ? "rb" : "wb"));
+  if (file == nullptr) return os_error(errno, what, path);
+  static_cast<void>(opened.release());
+  return file;
+}
+
 }  // namespace
 
 Status save_log(const std::string& path, const SavedLog& saved) {
-  OwnedFile file(std::fopen(path.c_str(), "wbe"));
-  if (file == nullptr) return os_error(errno, "cannot create", path);
+  ONCELOG_TRY_ASSIGN(OwnedFile file,
+                     open_log_file(path, O_WRONLY | O_CREAT | O_TRUNC, "cannot create"));
   const Bytes bytes = encode(saved);
   if (std::fwrite(bytes.data(), 1, bytes.size(), file.get()) != bytes.size() ||
       std::fclose(file.release()) != 0)
@@ -127,8 +136,7 @@ Status save_log(const std::string& path, const SavedLog& saved) {
 }
 
 Result<SavedLog> load_log(const std::string& path) {
-  const OwnedFile file(std::fopen(path.c_str(), "rbe"));
-  if (file == nullptr) return os_error(errno, "cannot open", path);
+  ONCELOG_TRY_ASSIGN(const OwnedFile file, open_log_file(path, O_RDONLY, "cannot open"));
   Bytes bytes;
   constexpr std::size_t kChunk = 1 << 20;
   std::size_t got = 0;

@@ -22,6 +22,7 @@
 #include <netinet/tcp.h>
 
 #include "storage/io/os_error.h"
+#include "storage/io/path_guard.h"
 #include "tools/torture/power/ack_record.h"
 
 namespace oncelog::torture {
@@ -32,8 +33,9 @@ constexpr auto kPeerTimeout = std::chrono::seconds(30);
 constexpr auto kPeerPause = std::chrono::microseconds(50);
 
 Result<int> open_file(const std::string& path) {
-  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (descriptor < 0) return os_error(errno, "cannot open the acknowledgement file", path);
+  ONCELOG_TRY_ASSIGN(UniqueFd file, PathGuard().open(path, O_WRONLY | O_CREAT | O_APPEND, 0644,
+                                                     "cannot open the acknowledgement file"));
+  const int descriptor = file.release();
   struct stat facts {};
   if (::fstat(descriptor, &facts) != 0 || facts.st_size != 0) {
     ::close(descriptor);

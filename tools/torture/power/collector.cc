@@ -13,6 +13,7 @@
 #include <netinet/tcp.h>
 
 #include "storage/io/os_error.h"
+#include "storage/io/path_guard.h"
 #include "storage/io/unique_fd.h"
 
 namespace oncelog::torture {
@@ -68,8 +69,9 @@ Collector::~Collector() {
 }
 
 Result<std::uint64_t> Collector::collect(const std::string& path) const {
-  const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-  if (file.get() < 0) return os_error(errno, "cannot open the acknowledgement file", path);
+  ONCELOG_TRY_ASSIGN(const UniqueFd file,
+                     PathGuard().open(path, O_WRONLY | O_CREAT | O_APPEND, 0644,
+                                      "cannot open the acknowledgement file"));
   struct stat facts {};
   if (::fstat(file.get(), &facts) != 0 || facts.st_size != 0)
     return make_error(ErrorCode::kAlreadyExists, "holds the acknowledgements of an earlier run")
