@@ -87,7 +87,7 @@ std::string_view retention_unit_for(std::string_view word) {
   constexpr auto kWordsOfUnits = std::to_array<std::array<std::string_view, 2>>(
       {{"ms", " ms msec msecs millis millisecond milliseconds "},
        {"minutes", " minutes minute min mins m s sec secs second seconds "},
-       {"hours", " hours hour h hr hrs d day days week weeks month months year years time "},
+       {"hours", " hours hour h hr hrs d day days week weeks month months year years time period "},
        {"bytes", " bytes byte b kb mb gb tb kib mib gib tib size "}});
   for (const auto& [unit, words] : kWordsOfUnits) {
     if (words.find(' ' + std::string(word) + ' ') != std::string_view::npos) return unit;
@@ -120,6 +120,14 @@ bool resembles_setting(std::string_view given, std::string_view known) {
   if (known == kCleanupPolicyName) return false;  // it has no unit
   return given == stem || (!retention_unit_for(given.substr(dot + 1)).empty() &&
                            broker::edit_distance(given.substr(0, dot), stem) <= 1);
+}
+
+/// Other prefixes can be those of plugins, which have topics of their own.
+bool is_meant_as_cleanup_policy(std::string_view name) {
+  for (const std::string_view prefix : {"log.", "cleaner.", "default."}) {
+    if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
+  }
+  return name == "cleanup.policy" || name == "cleanup.policies";
 }
 
 /// No list of units is complete, so any name below `log.retention.` counts as a limit, unless it is
@@ -164,6 +172,7 @@ std::string_view intended_retention_setting(const std::string& name) {
   if (is_kafka_setting(name) || !foreign_setting_prefix(name).empty()) return {};
   const std::string normalized = with_retention_unit(name);
   if (normalized.starts_with("log4j")) return {};
+  if (is_meant_as_cleanup_policy(normalized)) return kCleanupPolicyName;
   std::string_view nearest;
   std::size_t least = std::string::npos;
   // The prefixes turn the name of a topic setting into that of its default.

@@ -55,6 +55,7 @@ TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
       {"log.retention.months", "log.retention.hours"},
       {"retention.years", "log.retention.hours"},
       {"offsets.retention.months", "offsets.retention.minutes"},
+      {"retention.period", "log.retention.hours"},
       {"log.retention.period", "log.retention.hours"},
       {"log.retention.bytes.per.topic", "log.retention.bytes"},
       {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
@@ -192,8 +193,10 @@ TEST_F(ServeSettings, NeverTurnAListIntoADirectory) {
 }
 
 TEST_F(ServeSettings, FailTheCheckWithAMistypedCleanupPolicy) {
-  for (const std::string given : {"cleanup.policy", "log.cleaner.policy", "log.cleanup.polcy",
-                                  "KAFKA_LOG_CLEANUP_POLICY", "log.retention.policy"}) {
+  for (const std::string given :
+       {"cleanup.policy", "log.cleaner.policy", "log.cleanup.polcy", "KAFKA_LOG_CLEANUP_POLICY",
+        "log.retention.policy", "log.cleaner.cleanup.policy", "log.cleanup.policies",
+        "default.cleanup.policy"}) {
     EXPECT_THAT(attempt(given + "=compact\n", "--check-config", "new"),
                 HasSubstr("did you mean log.cleanup.policy?"));
   }
