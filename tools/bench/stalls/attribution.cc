@@ -6,8 +6,7 @@
 //
 // - Lost time must exceed its base rate by half of the stall's delay, and that must be rare in calm
 //   windows.
-// - Background work has no duration, so it must coincide with many more stalls than chance
-// predicts.
+// - Background work has no duration, so it must coincide with stalls far more often than by chance.
 // - A host's CPU quota has no counter, so many stalls must end at the same point of its period.
 // - A control group's limit can be reached all the time, so it needs no base rate. It must have
 //   been reached during the stall, and the stall must show its symptoms.

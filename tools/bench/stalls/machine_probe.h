@@ -38,8 +38,7 @@ class MachineProbe {
   std::vector<ReachedLimit> reached_limits() const;
 
  private:
-  /// A sum in a file, which stays open because opening costs more than
-  /// reading.
+  /// A sum in a file, which stays open because opening costs more than reading.
   class Counter {
    public:
     using Parser = std::function<std::optional<std::int64_t>(std::string_view contents)>;
