@@ -178,7 +178,10 @@ class TieringRecovery {
   /// No election or restart may replace the records that differ from the bucket's.
   bool stay_diverged() {
     vault_.set_fork(only_in_bucket_.begin()->first);
-    if (!vault_.await("the event remote_diverged", [this] { return has_diverged_; })) return false;
+    // An idle log reads no manifest, so the leader needs a segment to upload.
+    if (!vault_.await_stable() || !vault_.succeeds(vault_.leading_log()->roll().status()) ||
+        !vault_.await("the event remote_diverged", [this] { return has_diverged_; }))
+      return false;
     for (std::int64_t steps = run_.between(1, 4); steps > 0; --steps) {
       const std::int64_t step = run_.between(0, 3);
       const NodeId node = run_.any_of(replicas_);
