@@ -38,8 +38,6 @@ struct RecoverArguments {
   bool json = false;
 };
 
-/// `Store::open` would create a missing directory, and format an unrelated one. It also takes the
-/// lock, but --cold evicts the files before that, which would slow down a running broker.
 /// Sidecars are renamed and deleted without the I/O interface, also in linked partitions.
 Status check_partition_links(const std::string& data_dir) {
   ONCELOG_TRY(check_links_into(data_dir));
@@ -52,6 +50,8 @@ Status check_partition_links(const std::string& data_dir) {
   return {};
 }
 
+/// `Store::open` would create a missing directory, and format an unrelated one. It also takes the
+/// lock, but --cold evicts the files before that, which would slow down a running broker.
 Status check_existing(const std::string& data_dir) {
   ONCELOG_TRY(check_partition_links(data_dir));
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());

@@ -45,8 +45,8 @@ UnlockedDirectory::UnlockedDirectory(std::string directory) : directory_(std::mo
 
 UnlockedDirectory::~UnlockedDirectory() {
   // This fails for the entries that were removed meanwhile.
-  for (auto path = unlocked_.rbegin(); path != unlocked_.rend(); ++path)
-    ::chmod(path_below(directory_, *path).c_str(), find(*path)->st_mode & ALLPERMS);
+  for (const std::string& path : unlocked_)
+    ::chmod(path_below(directory_, path).c_str(), find(path)->st_mode & ALLPERMS);
 }
 
 const struct stat* UnlockedDirectory::find(const std::string& path) const {
@@ -55,9 +55,9 @@ const struct stat* UnlockedDirectory::find(const std::string& path) const {
 }
 
 Status UnlockedDirectory::lock_copy(const std::string& copy) const {
-  for (auto path = unlocked_.rbegin(); path != unlocked_.rend(); ++path) {
-    const std::string real = path_below(copy, *path);
-    if (::chmod(real.c_str(), find(*path)->st_mode & ALLPERMS) != 0)
+  for (const std::string& path : unlocked_) {
+    const std::string real = path_below(copy, path);
+    if (::chmod(real.c_str(), find(path)->st_mode & ALLPERMS) != 0)
       return os_error(errno, "cannot set the mode", real);
   }
   return {};
@@ -85,7 +85,7 @@ void UnlockedDirectory::unlock(const std::string& path, mode_t permissions) {
   const mode_t mode = find(path)->st_mode & ALLPERMS;
   if ((mode & permissions) == permissions || ::geteuid() == 0) return;
   if (::chmod(path_below(directory_, path).c_str(), mode | permissions) == 0)
-    unlocked_.push_back(path);
+    unlocked_.push_front(path);
 }
 
 }  // namespace oncelog::crash_test

@@ -7,6 +7,7 @@
 
 #include <sys/stat.h>
 
+#include <deque>
 #include <map>
 #include <string>
 #include <vector>
@@ -47,7 +48,7 @@ class UnlockedDirectory {
   const std::string directory_;
   std::vector<std::string> paths_;
   std::map<std::string, struct stat> entries_;
-  std::vector<std::string> unlocked_;  // each directory precedes its entries
+  std::deque<std::string> unlocked_;  // each before its directory
   Status status_;
 };
 
