@@ -77,7 +77,8 @@ Result<bool> may_lack_uploads(const SyncStep& step) {
 
 std::string describe_kept_objects(const SyncStep& step) {
   const std::string url = step.bucket().url_of(kManifestObject);
-  return "tiered storage is off, but the objects are kept, because " +
+  return std::string("tiered storage is ") + (step.state().is_tiered ? "paused" : "off") +
+         ", but the objects are kept, because " +
          (step.state().is_sole ? "another log has written " + url
                                : "the log lacks the last batch that " + url + " lists") +
          "; they may be the only copy of records before offset " +
@@ -157,8 +158,10 @@ Result<bool> RemoteSync::sync() {
   // During a switch, the objects of records that the log never had wait for `may_lack_uploads`.
   if (state_.is_replica() && state_.mode() == TierMode::kHeld &&
       agreement.start >= stored_.manifest.end &&
-      !has_listed_last_segment(*state_.copy, stored_.manifest))
+      !has_listed_last_segment(*state_.copy, stored_.manifest)) {
+    if (state_.leader_epoch) core_.notify(StoreEvent::Kind::kWarning, describe_kept_objects(step_));
     return false;
+  }
   if (would_delete_uncompared(step_)) {
     if (!state_.leader_epoch) return false;  // a follower gets the start from its leader
     ONCELOG_TRY(stale_.keep_deleted_records());

@@ -193,6 +193,7 @@ TEST_F(TieredLastCopy, ADeletionDuringTheSwitchKeepsTheObjectsOfTruncatedRecords
 
   ASSERT_TRUE(cluster_.controller().move_leader(name_, 1));
   cluster_.run_for(5'000);
+  EXPECT_TRUE(has_logged("tiered storage is paused, but the objects are kept"));
   start({2});
   ASSERT_TRUE(await_untiered());
   expect_everywhere({"d"});
