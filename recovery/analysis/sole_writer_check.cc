@@ -37,7 +37,15 @@ void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset seg
       is_covered || is_truncating || header.base_offset <= plan_.checkpointed.gaps_end;
   // Another release may have written the sidecar that confirms this gap.
   if (plan_.sidecar.has_unknown_version && is_gap_recorded_) return;
-  if (!sidecar && !is_truncating && !finding_) finding_ = gap_;
+  if ((!sidecar || is_shortened(segment_base)) && !is_truncating && !finding_) finding_ = gap_;
+}
+
+/// If such a segment has a gap, its last batch may have been raised to the recorded last offset,
+/// which hides that the later ones are missing.
+bool SoleWriterCheck::is_shortened(Offset segment_base) const {
+  const SidecarSegment* const recorded = recorded_summary(plan_.sidecar, segment_base);
+  return recorded != nullptr &&
+         plan_.segments.at(plan_.segments_up_to(segment_base) - 1).open.size < recorded->size;
 }
 
 /// A raised base offset makes the next batch seem out of order, and so pass for a torn write.

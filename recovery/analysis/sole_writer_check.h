@@ -26,6 +26,7 @@ class SoleWriterCheck {
 
  private:
   void check_epoch(const ScannedBatch& batch, Offset segment_base);
+  bool is_shortened(Offset segment_base) const;
   void check_sidecar();
   void check_log_start();
   void check_segments_adjoin();

@@ -72,6 +72,15 @@ TEST_F(DamagedReplica, AMissingFirstSegmentIsRetentionOnlyIfAnotherProgramMayHav
   ASSERT_OK(open());
 }
 
+TEST_F(DamagedReplica, ARaisedBaseOffsetDoesNotHideThatASealedSegmentIsShorter) {
+  std::vector<std::byte> bytes = machine_.disk().read_file(kFirstSegment).value();
+  bytes.resize(static_cast<std::size_t>(batch_bytes()));
+  bytes.at(sizeof(Offset) - 1) = std::byte{4};  // the segment's last offset
+  ASSERT_OK(machine_.disk().write_file(kFirstSegment, bytes));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, open());
+}
+
 TEST_F(DamagedReplica, ALogStartIsFoundWhereNoneWasEverSet) {
   write("data/log-start-offset-checkpoint", "0\n1\nt 0 3\n");
 
