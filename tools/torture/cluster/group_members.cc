@@ -72,6 +72,10 @@ void GroupMembers::on_response(Member& member, std::int64_t sent_ms,
                                const ConsumerHeartbeatResponse& response) {
   using enum KafkaError;
   const KafkaError error = response.error;
+  // A join declares that the member owns nothing. If this one is only delayed, the coordinator
+  // cannot distinguish it from a new one, so the next attempt takes another id.
+  if (error == kNetworkException && member.request.epoch == kJoinEpoch)
+    member.request.member += '+';
   if (is_retriable_error(error) || error == kUnreleasedInstanceId)
     return member.client->back_off(group_route(kReaderGroup), error,
                                    [this, &member] { send(member); });

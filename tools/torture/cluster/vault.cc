@@ -113,11 +113,12 @@ bool Vault::remove_replica(NodeId node) {
 /// The limit allows for each replica's backoff after an outage of the bucket.
 bool Vault::await(std::string_view what, const std::function<bool()>& is_done) {
   const std::int64_t end_ms = cluster_.elapsed_ms() + 90'000;
-  while (!is_done() && cluster_.elapsed_ms() < end_ms) {
-    if (!cluster_.run_for(100)) break;
+  bool has_ended = is_done();  // only once for each state, because its reads can crash a broker
+  while (!has_ended && cluster_.elapsed_ms() < end_ms && cluster_.run_for(100)) {
     if (!leader_keeps_its_records()) return false;
+    has_ended = is_done();
   }
-  return run_.check(Invariant::kTieringStuck, is_done(),
+  return run_.check(Invariant::kTieringStuck, has_ended,
                     [&] { return text("{} waits for {}", to_string(name_), what); });
 }
 
