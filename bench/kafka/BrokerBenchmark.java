@@ -191,7 +191,6 @@ public final class BrokerBenchmark {
     return new Serve(box, box.path("oncelog"), port, all.toArray(String[]::new)).start();
   }
 
-  /** Restores the defaults that the tests lower, and uses the JVM options of Kafka's scripts. */
   private Broker kafka(String name, String... settings) throws Exception {
     Kafka kafka = new Kafka(box, box.path(name), settings);
     if (authority != null) {
@@ -199,12 +198,7 @@ public final class BrokerBenchmark {
           "socket.send.buffer.bytes=-1", "socket.receive.buffer.bytes=-1");
     }
     return kafka.set(tlsSettings(kafka.port(), "listeners=" + kafka.setting("listeners")))
-        .set("num.network.threads=3", "num.io.threads=8", "background.threads=10",
-            "broker.heartbeat.interval.ms=2000", "broker.session.timeout.ms=9000",
-            "log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=0",
-            "add.partitions.to.txn.retry.backoff.ms=1")
-        .startWith("java", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
-            "-XX:InitiatingHeapOccupancyPercent=35", "-cp", System.getProperty("java.class.path"));
+        .startForBenchmark();
   }
 
   /** With --tls, the settings that add an SSL listener to a broker. */

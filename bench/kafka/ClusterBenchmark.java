@@ -1,9 +1,9 @@
+import static oncelog.cluster.BenchmarkCluster.SESSION_TIMEOUT_MS;
 import static oncelog.cluster.Node.Kind.JAVA;
 import static oncelog.cluster.Node.Kind.ONCELOG;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +12,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import oncelog.cluster.BenchmarkCluster;
 import oncelog.cluster.Cluster;
 import oncelog.cluster.Node;
+import oncelog.support.Comparison;
 import oncelog.support.Env;
 import oncelog.support.Sandbox;
 import oncelog.support.Settings;
@@ -52,20 +54,6 @@ public final class ClusterBenchmark {
   private static final int PARTITIONS = 64;
   private static final int PARTITIONS_PER_TRANSACTION = 4;
   private static final int MANY_PARTITIONS = 3000;
-  private static final int SESSION_TIMEOUT_MS = 6000;
-  // Kafka's defaults in place of the tests' small values, and the same failure detection for both.
-  private static final String[] COMMON = {
-    "broker.session.timeout.ms=" + SESSION_TIMEOUT_MS, "broker.heartbeat.interval.ms=500",
-    "replica.lag.time.max.ms=30000", "replica.socket.timeout.ms=30000", "request.timeout.ms=30000",
-    "log.index.size.max.bytes=10485760", "log.segment.delete.delay.ms=100",
-    "metadata.log.max.record.bytes.between.snapshots=20971520"};
-  // Fetcher threads flush concurrently. The default backoff of 20 ms would limit transactions.
-  private static final String[] JAVA_TUNING = {
-    "num.network.threads=3", "num.io.threads=8", "background.threads=10", "num.replica.fetchers=4",
-    "add.partitions.to.txn.retry.backoff.ms=1", "log.initial.task.delay.ms=0"};
-  private static final List<String> KAFKA_JVM = List.of("java", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC",
-      "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:MaxInlineLevel=15",
-      "-cp", System.getProperty("java.class.path"));
 
   private final Sandbox box;
   private final Map<String, String> overrides;
@@ -91,9 +79,9 @@ public final class ClusterBenchmark {
   }
 
   private void compare() throws Exception {
-    Cluster kafka = start(JAVA, JAVA_TUNING);
-    sides.addAll(
-        List.of(new Side(start(ONCELOG), false), new Side(kafka, false), new Side(kafka, true)));
+    Cluster kafka = BenchmarkCluster.start(box, JAVA);
+    Cluster oncelog = BenchmarkCluster.start(box, ONCELOG);
+    sides.addAll(List.of(new Side(oncelog, false), new Side(kafka, false), new Side(kafka, true)));
     System.out.printf("Medians (ranges) of %d runs of %d ms%n%n", rounds, runNs / 1_000_000);
     System.out.println(
         "| Workload | oncelog | default Kafka | ratio | Kafka, flush.messages=1 | ratio |");
@@ -111,12 +99,6 @@ public final class ClusterBenchmark {
     Sandbox.discard(kafka.nodes());
     reportMemory(sides.get(0));
     Sandbox.discard(sides.get(0).cluster.nodes());
-  }
-
-  private Cluster start(Node.Kind kind, String... settings) throws Exception {
-    Cluster cluster = new Cluster(box, Cluster.Mode.FULL, kind, kind, kind);
-    cluster.nodes().forEach(node -> node.useJvm(KAFKA_JVM));
-    return cluster.withoutProxies().set(COMMON).set(settings).start();
   }
 
   private void createTopics(String workload) throws Exception {
@@ -143,27 +125,9 @@ public final class ClusterBenchmark {
   }
 
   private void report(String name, List<Side> measured, Measurement measurement) throws Exception {
-    double[][] figures = new double[measured.size()][rounds];
-    for (int round = 0; round < rounds; round++) {
-      for (int turn = 0; turn < measured.size(); turn++) {
-        int index = (round + turn) % measured.size();
-        figures[index][round] = measurement.take(prepare(measured.get(index)), runNs);
-      }
-    }
-    System.out.print("| " + name);
-    for (int index = 0; index < figures.length; index++) {
-      double[] runs = figures[index];
-      Arrays.sort(runs);
-      System.out.printf(" | %,.0f (%,.0f-%,.0f)", median(runs), runs[0], runs[rounds - 1]);
-      if (index > 0) {
-        System.out.printf(" | %.2f", median(figures[0]) / median(runs));
-      }
-    }
-    System.out.println(" | |".repeat(sides.size() - measured.size()) + " |");
-  }
-
-  private static double median(double[] sorted) {
-    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+    String row = Comparison.row(name, measured, rounds,
+        side -> measurement.take(prepare(side), runNs));
+    System.out.println(row + " | |".repeat(sides.size() - measured.size()));
   }
 
   /** Every run starts with complete ISRs, and with no writeback left by earlier runs. */

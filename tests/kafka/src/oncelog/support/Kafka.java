@@ -132,6 +132,16 @@ public final class Kafka implements Broker {
     return this;
   }
 
+  /** Restores the defaults that the tests lower, and uses the JVM options of Kafka's scripts. */
+  public Kafka startForBenchmark() throws Exception {
+    return set("num.network.threads=3", "num.io.threads=8", "background.threads=10",
+            "broker.heartbeat.interval.ms=2000", "broker.session.timeout.ms=9000",
+            "log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=0",
+            "add.partitions.to.txn.retry.backoff.ms=1")
+        .startWith("java", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
+            "-XX:InitiatingHeapOccupancyPercent=35", "-cp", System.getProperty("java.class.path"));
+  }
+
   /** In a cluster, stop the controller last: the other nodes need it to shut down. */
   @Override
   public void stop() throws Exception {
