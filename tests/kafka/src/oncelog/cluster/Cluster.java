@@ -263,7 +263,7 @@ public final class Cluster {
   }
 
   /** Starts a reassignment, or cancels it if {@code replicas} is null. */
-  void reassign(TopicPartition partition, List<Integer> replicas) throws Exception {
+  public void reassign(TopicPartition partition, List<Integer> replicas) throws Exception {
     var target = Optional.ofNullable(replicas).map(NewPartitionReassignment::new);
     retryUnless(NoReassignmentInProgressException.class,
         () -> admin().alterPartitionReassignments(Map.of(partition, target)).all());

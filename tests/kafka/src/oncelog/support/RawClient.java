@@ -118,11 +118,15 @@ public final class RawClient implements AutoCloseable {
   private RequestHeader send(ApiMessage request, int version) throws IOException {
     ApiKeys api = ApiKeys.forId(request.apiKey());
     var header = new RequestHeader(api, (short) version, "raw", 0);
-    ByteBuffer body =
-        RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
-    socket.getOutputStream().write(
-        ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining()).put(body).array());
+    socket.getOutputStream().write(frame(header, request));
     return header;
+  }
+
+  /** A request as it is sent, with its length first. */
+  static byte[] frame(RequestHeader header, ApiMessage request) {
+    ByteBuffer body =
+        RequestUtils.serialize(header.data(), header.headerVersion(), request, header.apiVersion());
+    return ByteBuffer.allocate(4 + body.remaining()).putInt(body.remaining()).put(body).array();
   }
 
   /** Waits for the first byte of the response, and leaves the rest unread. */

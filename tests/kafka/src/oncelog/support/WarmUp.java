@@ -14,15 +14,25 @@ public final class WarmUp {
 
   /** {@code run} returns a rate. Reports the first and the last one on standard error. */
   public static void untilSteady(String name, Callable<Double> run) throws Exception {
+    if (!within(RUNS_MAX, name, run)) {
+      throw new IllegalStateException(name + ": the rate is still rising");
+    }
+  }
+
+  /** The same, but stops after {@code runsMax} runs, and returns whether the rate is steady. */
+  public static boolean within(int runsMax, String name, Callable<Double> run) throws Exception {
     List<Double> rates = new ArrayList<>();
     while (!isSteady(rates)) {
-      if (rates.size() == RUNS_MAX) {
-        throw new IllegalStateException(name + ": the rate is still rising: " + rates);
+      if (rates.size() == runsMax) {
+        System.err.printf("%s: not steady after %d runs: %s%n", name, runsMax,
+            rates.stream().map(Math::round).toList());
+        return false;
       }
       rates.add(run.call());
     }
     System.err.printf("%s: warm after %d runs, from %,.0f/s to %,.0f/s%n", name, rates.size(),
         rates.get(0), rates.get(rates.size() - 1));
+    return true;
   }
 
   /** Compares the medians of the last third of the runs and of the third before it. */
