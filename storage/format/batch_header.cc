@@ -26,21 +26,7 @@ Result<BatchHeader> decode_header(std::span<const std::byte> bytes) {
                       "batch header truncated: " + std::to_string(bytes.size()) + " of " +
                           std::to_string(kBatchHeaderBytes) + " bytes");
   }
-  BatchHeader out;
-  out.base_offset = load_be<Offset>(bytes, field::kBaseOffset.offset);
-  out.batch_length = load_be<std::int32_t>(bytes, field::kBatchLength.offset);
-  out.leader_epoch = load_be<LeaderEpoch>(bytes, field::kLeaderEpoch.offset);
-  out.magic = load_be<std::int8_t>(bytes, field::kMagic.offset);
-  out.crc = load_be<std::uint32_t>(bytes, field::kCrc.offset);
-  out.attributes = load_be<std::int16_t>(bytes, field::kAttributes.offset);
-  out.last_offset_delta = load_be<std::int32_t>(bytes, field::kLastOffsetDelta.offset);
-  out.base_timestamp = load_be<TimestampMs>(bytes, field::kBaseTimestamp.offset);
-  out.max_timestamp = load_be<TimestampMs>(bytes, field::kMaxTimestamp.offset);
-  out.producer_id = load_be<ProducerId>(bytes, field::kProducerId.offset);
-  out.producer_epoch = load_be<ProducerEpoch>(bytes, field::kProducerEpoch.offset);
-  out.base_sequence = load_be<Sequence>(bytes, field::kBaseSequence.offset);
-  out.record_count = load_be<std::int32_t>(bytes, field::kRecordCount.offset);
-  return out;
+  return decode_whole_header(bytes.first<kBatchHeaderBytes>());
 }
 
 void encode_header(const BatchHeader& header, std::span<std::byte> out) {

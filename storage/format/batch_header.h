@@ -13,6 +13,8 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 
+#include "storage/base/endian.h"
+
 namespace oncelog {
 
 /// The position and size of a fixed-size field in a binary layout.
@@ -60,6 +62,24 @@ static_assert(kBatchLengthMin == 49);
 /// Decodes the fields without validating them, not even the magic. Returns kCorruptBatch if there
 /// are fewer than 61 bytes.
 Result<BatchHeader> decode_header(std::span<const std::byte> bytes);
+/// As `decode_header`. It is inline, so that a loop loads only the fields that it uses.
+inline BatchHeader decode_whole_header(std::span<const std::byte, kBatchHeaderBytes> bytes) {
+  BatchHeader out;
+  out.base_offset = load_be<Offset>(bytes, batch_field::kBaseOffset.offset);
+  out.batch_length = load_be<std::int32_t>(bytes, batch_field::kBatchLength.offset);
+  out.leader_epoch = load_be<LeaderEpoch>(bytes, batch_field::kLeaderEpoch.offset);
+  out.magic = load_be<std::int8_t>(bytes, batch_field::kMagic.offset);
+  out.crc = load_be<std::uint32_t>(bytes, batch_field::kCrc.offset);
+  out.attributes = load_be<std::int16_t>(bytes, batch_field::kAttributes.offset);
+  out.last_offset_delta = load_be<std::int32_t>(bytes, batch_field::kLastOffsetDelta.offset);
+  out.base_timestamp = load_be<TimestampMs>(bytes, batch_field::kBaseTimestamp.offset);
+  out.max_timestamp = load_be<TimestampMs>(bytes, batch_field::kMaxTimestamp.offset);
+  out.producer_id = load_be<ProducerId>(bytes, batch_field::kProducerId.offset);
+  out.producer_epoch = load_be<ProducerEpoch>(bytes, batch_field::kProducerEpoch.offset);
+  out.base_sequence = load_be<Sequence>(bytes, batch_field::kBaseSequence.offset);
+  out.record_count = load_be<std::int32_t>(bytes, batch_field::kRecordCount.offset);
+  return out;
+}
 
 /// Writes all fields, including `header.crc` as given. REQUIRES: out.size() >= 61.
 void encode_header(const BatchHeader& header, std::span<std::byte> out);

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <limits>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -23,7 +22,7 @@ constexpr std::int64_t kOverheadBytes = kBatchLogOverheadBytes;
 constexpr std::size_t kCopyAlignment = 64;
 
 /// The first index in `memory` whose address has the same alignment as the file `position`.
-std::size_t aligned_like(std::int64_t position, const std::vector<std::byte>& memory) {
+std::size_t aligned_like(std::int64_t position, std::span<const std::byte> memory) {
   const auto address = reinterpret_cast<std::uintptr_t>(memory.data());
   return (static_cast<std::uintptr_t>(position) - address) % kCopyAlignment;
 }
@@ -59,20 +58,6 @@ std::string_view to_string(InvalidReason kind) noexcept {
   return "unknown";
 }
 
-/// The order of the checks ensures that no arithmetic overflows.
-HeaderFault fault_of(const BatchHeader& header, Offset segment_base, Offset expected) noexcept {
-  if (header.last_offset_delta < 0 || header.record_count < 0) return HeaderFault::kNegative;
-  if (header.base_offset < expected) return HeaderFault::kBelowExpected;
-  if (header.base_offset < segment_base ||
-      header.base_offset - segment_base > kRelativeOffsetMax - header.last_offset_delta) {
-    return HeaderFault::kOutOfSegment;
-  }
-  if (header.base_offset >= std::numeric_limits<Offset>::max() - header.last_offset_delta) {
-    return HeaderFault::kLast;
-  }
-  return HeaderFault::kNone;
-}
-
 SegmentScanner::SegmentScanner(File& file, const ScanOptions& options)
     : file_(file),
       options_(options),
@@ -93,30 +78,40 @@ Result<std::optional<ScannedBatch>> SegmentScanner::next() {
   return inspect();
 }
 
+std::span<const std::byte> SegmentScanner::buffered() const {
+  const auto skip = std::min(static_cast<std::size_t>(position_ - buffer_position_), buffered_);
+  return buffer_.subspan(buffer_begin_ + skip, buffered_ - skip);
+}
+
+/// Makes room for `bytes` from the current position on, of which `kept` are the first.
+void SegmentScanner::restart_buffer(std::size_t bytes, std::span<const std::byte> kept) {
+  decltype(memory_) previous;
+  if (buffer_.size() < bytes + kCopyAlignment) {
+    // NOLINTNEXTLINE(modernize-avoid-c-arrays)
+    auto larger = std::make_unique_for_overwrite<std::byte[]>(bytes + kCopyAlignment);
+    previous = std::exchange(memory_, std::move(larger));
+    buffer_ = {memory_.get(), bytes + kCopyAlignment};
+  }
+  buffer_begin_ = aligned_like(position_, buffer_);
+  if (!kept.empty()) std::memmove(buffer_.data() + buffer_begin_, kept.data(), kept.size());
+  buffer_position_ = position_;
+  buffered_ = kept.size();
+}
+
 /// Returns `count` buffered bytes at the current position, reading a chunk if needed. Returns fewer
 /// only if the file is shorter than expected, and then lowers `end_` to match.
 /// REQUIRES: position_ + count <= end_.
 Result<std::span<const std::byte>> SegmentScanner::bytes_at_position(std::int64_t count) {
   ONCELOG_ASSERT(count >= 0 && count <= end_ - position_);
   const auto wanted = static_cast<std::size_t>(count);
-  std::size_t at = buffer_begin_;
-  std::size_t have = 0;
-  if (position_ < buffer_position_ + static_cast<std::int64_t>(buffered_)) {
-    const auto skip = static_cast<std::size_t>(position_ - buffer_position_);
-    at += skip;
-    have = buffered_ - skip;
-    if (have >= wanted) return std::span<const std::byte>(buffer_).subspan(at, wanted);
-  }
+  const std::span<const std::byte> have = buffered();
+  if (have.size() >= wanted) return have.first(wanted);
   const std::int64_t remaining = end_ - position_;
   const auto target = static_cast<std::size_t>(
       std::min(remaining, std::max(count, static_cast<std::int64_t>(options_.chunk_bytes))));
-  if (buffer_.size() < target + kCopyAlignment) buffer_.resize(target + kCopyAlignment);
-  buffer_begin_ = aligned_like(position_, buffer_);
-  std::memmove(buffer_.data() + buffer_begin_, buffer_.data() + at, have);
-  buffer_position_ = position_;
-  buffered_ = have;
+  restart_buffer(target, have);
   while (buffered_ < wanted) {
-    const auto into = std::span(buffer_).subspan(buffer_begin_ + buffered_, target - buffered_);
+    const auto into = buffer_.subspan(buffer_begin_ + buffered_, target - buffered_);
     ONCELOG_TRY_ASSIGN(const std::size_t got,
                        file_.read_at(position_ + static_cast<std::int64_t>(buffered_), into));
     if (got == 0) {
@@ -226,14 +221,14 @@ Result<std::optional<ScannedBatch>> SegmentScanner::finish_legacy(std::int64_t s
 
 /// Called only when the scan is over, so it may overwrite the buffer.
 Result<bool> SegmentScanner::is_zero_to_end() {
-  if (buffer_.size() < options_.chunk_bytes) {
-    buffer_.resize(std::min(options_.chunk_bytes, static_cast<std::size_t>(end_ - position_)));
-  }
+  constexpr std::size_t kZerosChunkBytesMin = 4096;
+  restart_buffer(std::min(std::max(options_.chunk_bytes, kZerosChunkBytesMin),
+                          static_cast<std::size_t>(end_ - position_)),
+                 {});
   std::int64_t at = position_;
-  buffered_ = 0;
   while (at < end_) {
     const auto chunk = std::min(static_cast<std::int64_t>(buffer_.size()), end_ - at);
-    const auto into = std::span(buffer_).first(static_cast<std::size_t>(chunk));
+    const auto into = buffer_.first(static_cast<std::size_t>(chunk));
     ONCELOG_TRY_ASSIGN(const std::size_t got, file_.read_at(at, into));
     if (got == 0) break;
     if (!all_zero(into.first(got))) return false;

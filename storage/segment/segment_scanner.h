@@ -7,17 +7,21 @@
 //   I10  A length is checked against the rest of the file before memory is allocated for it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
+
+#include "storage/format/batch_header.h"
 
 namespace oncelog {
 
@@ -55,7 +59,20 @@ struct InvalidBatch {
 /// Why a header is invalid at its position: it violates I5, or has values that no writer produces.
 enum class HeaderFault : std::uint8_t { kNone, kNegative, kBelowExpected, kOutOfSegment, kLast };
 /// `expected` is the lowest base offset that is valid at that position.
-HeaderFault fault_of(const BatchHeader& header, Offset segment_base, Offset expected) noexcept;
+/// The order of the checks ensures that no arithmetic overflows.
+inline HeaderFault fault_of(const BatchHeader& header, Offset segment_base,
+                            Offset expected) noexcept {
+  if (header.last_offset_delta < 0 || header.record_count < 0) return HeaderFault::kNegative;
+  if (header.base_offset < expected) return HeaderFault::kBelowExpected;
+  if (header.base_offset < segment_base ||
+      header.base_offset - segment_base > kRelativeOffsetMax - header.last_offset_delta) {
+    return HeaderFault::kOutOfSegment;
+  }
+  if (header.base_offset >= std::numeric_limits<Offset>::max() - header.last_offset_delta) {
+    return HeaderFault::kLast;
+  }
+  return HeaderFault::kNone;
+}
 
 struct ScanOptions {
   std::int64_t begin = 0;             ///< a batch boundary
@@ -79,6 +96,15 @@ class SegmentScanner {
   /// The next batch, or nullopt at the end or at an invalid batch (see `invalid_batch`). Fails only
   /// on read errors, after which the scanner must not be used.
   Result<std::optional<ScannedBatch>> next();
+  /// Advances as `next` would, but only over valid v2 batches that need no read, and only while
+  /// `wants(header, buffered)` is true. `buffered` starts at that batch, and can end within it or
+  /// after it. Any other batch is left to `next`, which continues in the same buffer.
+  template <class Wants>
+  void advance_in_buffer(const Wants& wants);
+  /// The bytes from `position` on that are in the buffer.
+  std::span<const std::byte> buffered() const;
+  /// Replaces `ScanOptions::chunk_bytes` for the following reads.
+  void set_chunk_bytes(std::size_t bytes) { options_.chunk_bytes = bytes; }
   /// Set when the scan stopped before the end.
   const std::optional<InvalidBatch>& invalid_batch() const { return invalid_batch_; }
   /// The end of the last valid batch, which is also the start of the invalid one, if any.
@@ -90,6 +116,7 @@ class SegmentScanner {
 
  private:
   Result<std::span<const std::byte>> bytes_at_position(std::int64_t count);
+  void restart_buffer(std::size_t bytes, std::span<const std::byte> kept);
   Result<std::optional<ScannedBatch>> inspect();
   Result<std::optional<ScannedBatch>> finish_legacy(std::int64_t size);
   Result<std::optional<ScannedBatch>> finish_v2(BatchHeader header);
@@ -106,10 +133,37 @@ class SegmentScanner {
   std::int64_t end_ = 0;
   Offset next_offset_ = 0;
   std::optional<InvalidBatch> invalid_batch_;
-  std::vector<std::byte> buffer_;
+  // NOLINTNEXTLINE(modernize-avoid-c-arrays): a vector would zero the bytes before each scan
+  std::unique_ptr<std::byte[]> memory_;
+  std::span<std::byte> buffer_;       // all of `memory_`
   std::size_t buffer_begin_ = 0;      // where the file content starts in buffer_
   std::int64_t buffer_position_ = 0;  // the file position of that content
   std::size_t buffered_ = 0;          // its size in bytes
 };
+
+template <class Wants>
+void SegmentScanner::advance_in_buffer(const Wants& wants) {
+  if (invalid_batch_ || options_.allow_overflow) return;
+  const Offset segment_base = options_.segment_base;
+  const bool needs_bodies = !options_.headers_only;
+  std::int64_t left = end_ - position_;
+  Offset expected = next_offset_;
+  for (std::span<const std::byte> bytes = buffered(); bytes.size() >= kBatchHeaderBytes;) {
+    const BatchHeader header = decode_whole_header(bytes.first<kBatchHeaderBytes>());
+    if (header.magic != 2 || header.batch_length < kBatchLengthMin || header.size_bytes() > left ||
+        fault_of(header, segment_base, expected) != HeaderFault::kNone)
+      break;
+    const auto size = static_cast<std::size_t>(header.size_bytes());
+    if (needs_bodies &&
+        (size > bytes.size() || (options_.check_crc && batch_crc(bytes.first(size)) != header.crc)))
+      break;
+    if (!wants(header, bytes)) break;
+    left -= header.size_bytes();
+    expected = header.next_offset();
+    bytes = bytes.subspan(std::min(size, bytes.size()));
+  }
+  position_ = end_ - left;
+  next_offset_ = expected;
+}
 
 }  // namespace oncelog

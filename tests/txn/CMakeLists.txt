@@ -49,6 +49,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   maintenance/log_retention_test.cc
   maintenance/retention_test.cc
   read/fetch_corruption_test.cc
+  read/range_walk_test.cc
   read/log_fetch_pages_test.cc
   read/log_fetch_test.cc
   store/append_steps_test.cc
@@ -87,6 +88,7 @@ oncelog_add_tests(oncelog_cost_tests unit
   cost/job_cost_test.cc
   cost/cost_test.cc
   cost/cost_world.cc
+  cost/fetch_call_cost_test.cc
   cost/interrupted_work_test.cc
   cost/restart_cost_test.cc
   cost/system_call_cost_test.cc

@@ -328,6 +328,10 @@ Offset Log::file_end() const {
   return core_->view().offsets().file_end;
 }
 
+std::int64_t Log::file_bytes_from(Offset offset, std::int64_t limit) const {
+  return core_->reader().file_bytes_from(offset, limit);
+}
+
 Status Log::flush() {
   return call_and_wait(*core_, [&](Done done) { core_->flush(std::move(done)); });
 }

@@ -137,6 +137,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                           DiskAccess& access) const {
     return tiers_.fetch(request, buffer, access);
   }
+  const LogReader& reader() const { return reader_; }
   Result<FetchPage> fetch_local(const FetchRequest& request, FetchBuffer& buffer) const {
     DiskAccess access;
     return reader_.fetch(request, buffer, access);

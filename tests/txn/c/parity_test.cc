@@ -30,7 +30,7 @@ std::vector<Omission> omissions() {
        "custom I/O is a set of classes to derive from; ONCELOG_IO selects the system's backend"},
       {{"object_store.h"},
        "a custom bucket is a class to derive from; C names a bucket by its URL"},
-      {{"Log::file_end", "Log::intact_start", "Log::try_fetch"},
+      {{"Log::file_end", "Log::file_bytes_from", "Log::intact_start", "Log::try_fetch"},
        "oncelog_log_fetch_async serves these purposes"},
       {{"inspect.h", "internal_topics.h", "partition_files.h", "transaction_log.h",
         "find_partition", "verify_meta_properties", "VerifyOptions::on_progress", "relabel_batch",

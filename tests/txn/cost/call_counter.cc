@@ -60,9 +60,23 @@ int trace_until_exit(pid_t child, std::vector<std::size_t>& counts) {
   }
 }
 
-}  // namespace
+/// The child stops at the entry and at the exit of each call.
+int step_until_exit(pid_t child, std::vector<std::size_t>& counts) {
+  bool is_entry = false;
+  for (int status = 0;;) {
+    if (::waitpid(child, &status, 0) < 0 || !WIFSTOPPED(status)) return status;
+    const int signal = WSTOPSIG(status);
+    if (signal == SIGUSR1) counts.push_back(0);
+    if (signal == SIGTRAP) is_entry = !is_entry;
+    if (signal == SIGTRAP && is_entry) ++counts.back();
+    const bool is_ours = signal == SIGSTOP || signal == SIGUSR1 || signal == SIGTRAP;
+    ::ptrace(counts.empty() ? PTRACE_CONT : PTRACE_SYSCALL, child, nullptr,
+             static_cast<long>(is_ours ? 0 : signal));
+  }
+}
 
-std::optional<std::vector<std::size_t>> count_file_calls(const std::function<bool()>& body) {
+std::optional<std::vector<std::size_t>> count_in_child(const std::function<bool()>& body,
+                                                       decltype(&trace_until_exit) trace) {
   std::fflush(nullptr);
   const pid_t child = ::fork();
   if (child == 0) {
@@ -71,10 +85,24 @@ std::optional<std::vector<std::size_t>> count_file_calls(const std::function<boo
     ::_exit(body() ? 0 : 1);
   }
   std::vector<std::size_t> counts;
-  const int status = trace_until_exit(child, counts);
+  const int status = trace(child, counts);
   if (WIFEXITED(status) && WEXITSTATUS(status) == kSandboxSkipped) return std::nullopt;
   if (status != 0) counts.clear();
   return counts;
+}
+
+}  // namespace
+
+std::optional<std::vector<std::size_t>> count_file_calls(const std::function<bool()>& body) {
+  return count_in_child(body, trace_until_exit);
+}
+
+std::optional<std::vector<std::size_t>> count_all_calls(const std::function<bool()>& body) {
+  return count_in_child(body, step_until_exit);
+}
+
+void next_count() {
+  ::raise(SIGUSR1);
 }
 
 void begin_count() {

@@ -125,8 +125,9 @@ class FetchPage {
   Offset high_watermark = 0;
   Offset last_stable_offset = 0;
   Offset log_end = 0;
-  std::int64_t bytes = 0;         ///< sum of the batches' sizes as stored
-  std::int64_t bytes_needed = 0;  ///< without `at_least_one`: size of a first batch too large
+  std::int64_t bytes = 0;              ///< sum of the batches' sizes as stored
+  std::int64_t bytes_needed = 0;       ///< without `at_least_one`: size of a first batch too large
+  bool has_converted_batches = false;  ///< some of `batches` are stored as legacy batches
 
  private:
   friend class FetchPageBuilder;

@@ -258,6 +258,10 @@ class Log {
   /// The end of the batches that are in the segment files. With `CommitStrategy::kSharedJournal`,
   /// later ones are in memory, and are cheaper to fetch as bytes than as file ranges. Never blocks.
   Offset file_end() const;
+  /// An upper bound on the bytes from the batch of `offset` to `file_end`, or `limit` if that is
+  /// less or the offset is not local. A few are cheaper to copy than to send as a file range. It is
+  /// closest if the segment's index is loaded, and makes no system call.
+  std::int64_t file_bytes_from(Offset offset, std::int64_t limit) const;
 
   /// Returns the `AppendOptions::guard` that the first append of a transaction needs under
   /// `LogOptions::txn_verification`, or 0 if none is needed.

@@ -44,10 +44,15 @@ Result<bool> may_be_lowered(const BatchLocator& locator, File& file, Offset segm
 
 }  // namespace
 
+/// A base offset can only be verified against the preceding batch.
+OffsetIndexEntry BatchLocator::first_hint(const OffsetIndex& index, Offset offset,
+                                          bool checks_offsets) {
+  const OffsetIndexEntry hint = index.lookup(offset);
+  return checks_offsets ? index.lookup(hint.offset - 1) : hint;
+}
+
 Result<BatchLocator::Location> BatchLocator::find(const OffsetIndex& index, Offset offset) const {
-  OffsetIndexEntry hint = index.lookup(offset);
-  // A base offset can only be verified against the preceding batch.
-  if (checks_offsets_) hint = index.lookup(hint.offset - 1);
+  OffsetIndexEntry hint = first_hint(index, offset, checks_offsets_);
   for (int i = 0; i < kLocatorHintsMax && hint.position > 0; ++i) {
     ONCELOG_TRY_ASSIGN(Found found, scan(hint.position, offset));
     const Location at = found.location;
@@ -149,7 +154,10 @@ Result<BatchLocator::Step> BatchLocator::next(SegmentScanner& scanner) const {
   }
   if (!batch) return Step{{}, scanner.invalid_batch()};
   if (!checks_offsets_ || batch->header.base_offset == expected) return Step{batch, {}};
-  ONCELOG_TRY_ASSIGN(const Offset successor, offset_at(batch->end()));
+  const std::span<const std::byte> after = scanner.buffered();
+  ONCELOG_TRY_ASSIGN(const Offset successor, after.size() >= sizeof(Offset)
+                                                 ? load_be<Offset>(after, 0)
+                                                 : offset_at(batch->end()));
   if (!is_displaced(batch->header, expected, successor)) return Step{batch, {}};
   return Step{{},
               InvalidBatch{InvalidReason::kOffsetOrder, batch->position, expected,

@@ -38,6 +38,8 @@ class BatchLocator {
         verify_(verify),
         checks_offsets_(verify || checks_offsets) {}
 
+  /// The entry at which `find` begins to read.
+  static OffsetIndexEntry first_hint(const OffsetIndex& index, Offset offset, bool checks_offsets);
   /// The first batch that reaches `offset`. kDamaged if the offset may be in a corrupt batch.
   Result<Location> find(const OffsetIndex& index, Offset offset) const;
   /// The base offset stored at a batch boundary, or the segment's next offset at its end.

@@ -78,12 +78,6 @@ std::span<std::byte> FetchPageBuilder::memory(std::size_t bytes, std::size_t byt
   return larger_memory;
 }
 
-void FetchPageBuilder::count_batch(const BatchHeader& header) {
-  ++count_;
-  stored_bytes_ += header.size_bytes();
-  next_offset_ = header.next_offset();
-}
-
 void FetchPageBuilder::add(const RecordBatchView& batch) {
   count_batch(batch.header());
   memory_used_ =
@@ -91,28 +85,33 @@ void FetchPageBuilder::add(const RecordBatchView& batch) {
   buffer_.batches_.push_back(batch);
 }
 
+void FetchPageBuilder::add_range(const std::shared_ptr<File>& file, std::int64_t position,
+                                 std::int64_t bytes) {
+  const bool adjoins = !ranges_.empty() && ranges_.back().file == file &&
+                       ranges_.back().position + ranges_.back().bytes == position;
+  if (adjoins) {
+    ranges_.back().bytes += bytes;
+  } else {
+    ranges_.push_back({file, position, bytes});
+  }
+}
+
 Status FetchPageBuilder::add(const ScannedBatch& batch, const std::shared_ptr<File>& file) {
   if (request_.file_ranges_only) {
-    const std::int64_t size = batch.header.size_bytes();
-    const bool adjoins = !ranges_.empty() && ranges_.back().file == file &&
-                         ranges_.back().position + ranges_.back().bytes == batch.position;
-    if (adjoins) {
-      ranges_.back().bytes += size;
-    } else {
-      ranges_.push_back({file, batch.position, size});
-    }
-    if (request_.verdicts || request_.verify_epochs) headers_.push_back(batch.header);
-  } else {
-    Buffer copy;
-    if (batch.header.magic < 2) {
-      ONCELOG_TRY_ASSIGN(copy, convert_legacy(batch.header, batch.bytes));
-    } else {
-      copy = Buffer::copy_of(batch.bytes);
-    }
-    ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(copy.bytes()));
-    buffer_.rebuilt_.push_back(std::move(copy));  // moving does not relocate its bytes
-    buffer_.batches_.push_back(view);
+    add_to_range(batch.header);
+    add_range(file, batch.position, batch.header.size_bytes());
+    return {};
   }
+  Buffer copy;
+  if (batch.header.magic < 2) {
+    ONCELOG_TRY_ASSIGN(copy, convert_legacy(batch.header, batch.bytes));
+    has_converted_ = true;
+  } else {
+    copy = Buffer::copy_of(batch.bytes);
+  }
+  ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(copy.bytes()));
+  buffer_.rebuilt_.push_back(std::move(copy));  // moving does not relocate its bytes
+  buffer_.batches_.push_back(view);
   count_batch(batch.header);
   return {};
 }
@@ -161,6 +160,7 @@ FetchPage FetchPageBuilder::finish() {
   page.file_ranges_ = std::move(ranges_);
   page.isolation_ = request_.isolation;
   page.bytes = stored_bytes_;
+  page.has_converted_batches = has_converted_;
   return page;
 }
 

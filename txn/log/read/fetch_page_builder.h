@@ -57,6 +57,12 @@ class FetchPageBuilder {
   /// legacy batch is converted to v2: kInvalidRecord or kCorruptBatch if its records cannot be
   /// read.
   Status add(const ScannedBatch& batch, const std::shared_ptr<File>& file);
+  /// Adds consecutive batches of `file` as a range: first each header, and then all their bytes.
+  void add_to_range(const BatchHeader& header) {
+    count_batch(header);
+    if (keeps_headers_) headers_.push_back(header);
+  }
+  void add_range(const std::shared_ptr<File>& file, std::int64_t position, std::int64_t bytes);
 
   std::vector<AbortedRange>& aborted() { return buffer_.aborted_; }
   std::vector<BatchVerdict>& verdicts() { return buffer_.verdicts_; }
@@ -72,11 +78,17 @@ class FetchPageBuilder {
   FetchPage finish();
 
  private:
-  void count_batch(const BatchHeader& header);
+  void count_batch(const BatchHeader& header) {
+    ++count_;
+    stored_bytes_ += header.size_bytes();
+    next_offset_ = header.next_offset();
+  }
 
   FetchBuffer& buffer_;
   const FetchRequest& request_;
   DiskAccess& access_;
+  const bool keeps_headers_ = request_.verdicts || request_.verify_epochs;
+  bool has_converted_ = false;
   std::size_t memory_used_ = 0;
   std::size_t count_ = 0;
   std::int64_t stored_bytes_ = 0;

@@ -6,7 +6,7 @@
 //
 // `fetch_once` limits the range by isolation level, and visits its segments. In each,
 // `SegmentReader::read` finds a position in the offset index, reads into the caller's buffer and
-// checks the batches. Legacy batches, wrong indexes and corruption take a slower path,
+// checks the batches. File ranges, legacy batches, wrong indexes and corruption take another path,
 // `SegmentReader::scan`.
 //
 // For `read_committed`, `collect_aborted` then lists the aborted transactions. Each segment records
@@ -154,8 +154,13 @@ Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offse
 /// Where the log lists no epoch, any is accepted unless the segment is known to be corrupt.
 Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
                      const std::vector<CorruptSegment>& corrupt, const FetchPageBuilder& page) {
+  if (page.count() == 0) return {};
+  // Most pages are within one epoch, and then need no search for each batch.
+  const std::optional<LeaderEpoch> first = epochs.epoch_at(page.header(0).base_offset);
+  const bool has_one_epoch = first && first == epochs.epoch_at(page.next_offset() - 1);
   for (std::size_t i = 0; i < page.count(); ++i) {
     const BatchHeader& header = page.header(i);
+    if (has_one_epoch && header.leader_epoch == first) continue;
     std::optional<LeaderEpoch> entry = epochs.epoch_at(header.base_offset);
     if (!entry) entry = epochs.epoch_at(header.last_offset());  // the log starts inside the batch
     const LeaderEpoch listed = entry.value_or(kNoLeaderEpoch);
@@ -299,6 +304,23 @@ Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
   ONCELOG_TRY(collect_aborted(*list, first, from, page));
   page.assign_verdicts(undecided);
   return {};
+}
+
+std::int64_t LogReader::file_bytes_from(Offset offset, std::int64_t limit) const {
+  const std::shared_ptr<const SegmentList> list = view_.segments();
+  const std::size_t first = list ? list->floor(offset) : 0;
+  if (!list || first >= list->segments.size()) return limit;
+  std::int64_t bytes = 0;
+  for (std::size_t i = first; i < list->segments.size() && bytes < limit; ++i) {
+    const LogSegment& segment = *list->segments[i];
+    std::int64_t size = segment.size();
+    if (const ReadableSegmentPtr open = segment.if_open(i == first)) {
+      if (open->tail != nullptr) size = std::min(size, open->tail->stored_end());
+      if (i == first) size -= std::min(size, open->indexes->offset->range_of(offset).begin);
+    }
+    bytes += size;
+  }
+  return std::min(bytes, limit);
 }
 
 Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp, Isolation isolation,

@@ -37,6 +37,8 @@ class LogReader {
 
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
                           DiskAccess& access) const;
+  /// See `Log::file_bytes_from`.
+  std::int64_t file_bytes_from(Offset offset, std::int64_t limit) const;
   /// Ignores the records below `from`.
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation,
                                                Offset from = 0) const;

@@ -62,8 +62,10 @@ class ResidentFile final : public ReadOnlyFile {
       load_range(*file, IoClass::kReads, position,
                  std::max(length, std::min(4 * length, kReadAheadBytesMax)));
     }
-    if (end_ == 0 || position < begin_ || position > end_) begin_ = position;
-    end_ = position + length;
+    if (end_ > 0 && position + length < begin_) return {};  // a look back keeps what is known
+    const bool adjoins = end_ > 0 && position <= end_;
+    begin_ = adjoins ? std::min(begin_, position) : position;
+    end_ = std::max(end_, position + length);
     return {};
   }
 

@@ -1,4 +1,5 @@
-// The fast path that parses a segment's batches in place, and the fallback to the scanner.
+// The fast path that parses a segment's batches in place, and the scan for file ranges and all
+// else.
 #include "txn/log/read/segment_reader.h"
 
 #include <algorithm>
@@ -21,6 +22,12 @@ constexpr std::int64_t kLeadBytesMax = 16 << 10;
 /// the CPU cache when their CRCs are checked.
 constexpr std::int64_t kReadBytesMax = (1 << 20) + kLeadBytesMax;
 constexpr std::int64_t kHeaderChunkBytes = 4096;
+/// The largest read for the headers of file ranges. The scanner adds up to 64 bytes to align it.
+constexpr std::int64_t kHeaderRunBytes = (64 << 10) - 64;
+/// From this size on, a system call for each header costs less than copying the batches.
+constexpr std::int64_t kLargeBatchBytes = 6 << 10;
+/// How far before the wanted batch the one question to the page cache may begin.
+constexpr std::int64_t kLookBackBytesMax = 64 << 10;
 
 /// REQUIRES: `batch` holds at least a header.
 std::int64_t size_of(std::span<const std::byte> batch) {
@@ -46,13 +53,17 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     return result_;
   }
   ONCELOG_TRY_ASSIGN(open_, page_.open(segment_, !begin));
-  const std::int64_t ahead = std::clamp<std::int64_t>(room(), 0, size_) + kLeadBytesMax;
-  file_ = checks_residency(begin)
-              ? &resident_.emplace(*open_, segment_.unverified(), size_, ahead, page_.access())
-              : open_->file.get();
+  const bool checks_cache = checks_residency(begin);
+  const ByteSpan expected = checks_cache ? expected_reads(begin) : ByteSpan();
+  file_ = checks_cache ? &resident_.emplace(*open_, segment_.unverified(), size_, expected.bytes,
+                                            page_.access())
+                       : open_->file.get();
   if (open_->indexes != nullptr) result_.fault = open_->indexes->fault;
   verifies_ = request_.verify_crc;
-  if (request_.file_ranges_only) ONCELOG_TRY(decide_range_check(first_position(begin), room()));
+  if (request_.file_ranges_only) {
+    if (resident_) ONCELOG_TRY(resident_->require(expected.position, expected.bytes));
+    ONCELOG_TRY(decide_range_check(first_position(begin), room()));
+  }
   const std::size_t first = page_.count();
   Result<SegmentRead> read = read_batches(begin);
   if (read.ok() && request_.verify_epochs && !read->fault && has_gap_from(first)) {
@@ -67,6 +78,22 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
 /// A position at or shortly before the first batch of the page.
 std::int64_t SegmentReader::first_position(std::optional<std::int64_t> begin) const {
   return begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin;
+}
+
+/// The bytes that the read will probably need, so that the page cache is asked about them once.
+/// For file ranges, they include those of the search for the first batch.
+SegmentReader::ByteSpan SegmentReader::expected_reads(std::optional<std::int64_t> begin) const {
+  const std::int64_t first = first_position(begin);
+  ByteSpan span{first, std::clamp<std::int64_t>(room(), 0, size_) + kLeadBytesMax};
+  if (begin || !request_.file_ranges_only) return span;
+  const OffsetIndex& index = *open_->indexes->offset;
+  const std::int64_t lead = index.range_of(request_.offset).last.value_or(size_) - first;
+  span.bytes +=
+      std::clamp<std::int64_t>(lead + kHeaderChunkBytes - kLeadBytesMax, 0, kLookBackBytesMax);
+  const bool checks_offsets = request_.range_check != RangeCheck::kNever;
+  const std::int64_t back =
+      first - BatchLocator::first_hint(index, request_.offset, checks_offsets).position;
+  return back <= kLookBackBytesMax ? ByteSpan{first - back, span.bytes + back} : span;
 }
 
 bool SegmentReader::checks_residency(std::optional<std::int64_t> begin) const {
@@ -112,9 +139,8 @@ Status SegmentReader::decide_range_check(std::int64_t first, std::int64_t bytes)
       open_->tail == nullptr ? size_ : std::min(size_, open_->tail->stored_end());
   if (request_.range_check == RangeCheck::kWhenInDoubt && first < stored) {
     const std::int64_t end = first + std::clamp<std::int64_t>(bytes, 1, stored - first);
-    const std::int64_t probed = std::min(end + kLeadBytesMax, stored) - first;
     ONCELOG_ASSERT(resident_.has_value());
-    ONCELOG_TRY(resident_->require(first, probed));
+    ONCELOG_TRY(resident_->require(first, end - first));
     verifies_ = segment_.unverified().overlaps(first, end);
     decided_end_ = end;
   }
@@ -317,8 +343,7 @@ Status SegmentReader::choose_range_file(const ScannedBatch& batch) {
   return {};
 }
 
-/// The slow path: adds batches through the scanner, starting at the batch boundary `begin`.
-Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
+SegmentScanner SegmentReader::scanner_at(std::int64_t begin) const {
   ScanOptions options;
   options.begin = begin;
   options.end = size_;
@@ -329,9 +354,50 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   options.chunk_bytes = static_cast<std::size_t>(
       std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
   if (options.headers_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
-  SegmentScanner scanner(*file_, options);
+  return {*file_, options};
+}
+
+/// Extends the file range that ends with `last` over the batches in the scanner's buffer, as far as
+/// `scan` would add them without a further decision. Most batches of a page pass through this loop.
+Status SegmentReader::extend_range(SegmentScanner& scanner, const BatchHeader& last) {
+  const std::int64_t begin = scanner.position();
+  const bool checks_offsets = verifies() || request_.range_check != RangeCheck::kNever;
+  std::int64_t left = std::min(room(), range_file_end_ - begin);
+  if (!verifies()) left = std::min(left, decided_end_ - begin);
+  std::int64_t last_size = last.size_bytes();
+  Offset expected = expected_;
+  scanner.advance_in_buffer([&](const BatchHeader& header, std::span<const std::byte> buffered) {
+    const std::int64_t size = header.size_bytes();
+    if (size > left || header.last_offset() >= stop_) return false;
+    if (checks_offsets && header.base_offset != expected) {
+      const auto end = static_cast<std::size_t>(size);
+      if (buffered.size() < end + sizeof(Offset) ||
+          is_displaced(header, expected, load_be<Offset>(buffered, end)))
+        return false;
+    }
+    page_.add_to_range(header);
+    left -= last_size = size;
+    expected = header.next_offset();
+    return true;
+  });
+  if (!verifies()) {
+    const std::int64_t ahead = std::clamp<std::int64_t>(room(), 0, kHeaderRunBytes - kHeaderBytes);
+    scanner.set_chunk_bytes(
+        static_cast<std::size_t>(kHeaderBytes + (last_size < kLargeBatchBytes ? ahead : 0)));
+  }
+  if (scanner.position() == begin) return {};
+  if (resident_) ONCELOG_TRY(resident_->require(begin, scanner.position() - begin));
+  page_.add_range(range_file_, begin, scanner.position() - begin);
+  expected_ = expected;
+  result_.position = scanner.position();
+  return {};
+}
+
+/// Adds batches through the scanner, starting at the batch boundary `begin`.
+Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
+  std::optional<SegmentScanner> scanner(scanner_at(begin));
   while (true) {
-    ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(scanner));
+    ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(*scanner));
     const std::optional<ScannedBatch>& batch = step.batch;
     if (!batch) {
       if (!step.corruption) return result_;
@@ -356,7 +422,10 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
     }
     if (request_.file_ranges_only && !verifies() && batch->end() > decided_end_) {
       ONCELOG_TRY(decide_range_check(batch->position, batch->header.size_bytes()));
-      if (verifies()) return scan(batch->position);
+      if (verifies()) {
+        scanner.emplace(scanner_at(batch->position));
+        continue;
+      }
     }
     expected_ = batch->header.next_offset();
     if (request_.file_ranges_only) ONCELOG_TRY(choose_range_file(*batch));
@@ -367,6 +436,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
       result_.full = true;
       return result_;
     }
+    if (request_.file_ranges_only) ONCELOG_TRY(extend_range(*scanner, batch->header));
   }
 }
 

@@ -3,6 +3,9 @@
 // On the fast path, the offset index gives a start position, one read fills the reader's buffer
 // with as much as the page can hold, and the batches are parsed in place, each header once. Legacy
 // batches, wrong index entries and corruption are handled by BatchLocator and SegmentScanner.
+//
+// File ranges always take that second path. It reads their headers in pieces of up to 64 KiB, and
+// `extend_range` passes over the ordinary ones in each piece.
 #pragma once
 
 #include <cstddef>
@@ -42,6 +45,10 @@ class SegmentReader {
 
  private:
   enum class Action : std::uint8_t { kAdd, kSkip, kStop, kFull, kFallBack };
+  struct ByteSpan {
+    std::int64_t position = 0;
+    std::int64_t bytes = 0;
+  };
 
   Result<bool> walk(std::int64_t begin, std::int64_t near, bool is_hint);
   Result<std::span<const std::byte>> next_bytes();
@@ -49,6 +56,7 @@ class SegmentReader {
   Action classify(const BatchHeader& header) const;
   bool verifies() const { return verifies_; }
   std::int64_t first_position(std::optional<std::int64_t> begin) const;
+  ByteSpan expected_reads(std::optional<std::int64_t> begin) const;
   bool checks_residency(std::optional<std::int64_t> begin) const;
   Status decide_range_check(std::int64_t first, std::int64_t bytes);
   Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
@@ -64,6 +72,8 @@ class SegmentReader {
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
   std::int64_t skip_to_tail(std::int64_t position) const;
   Status choose_range_file(const ScannedBatch& batch);
+  SegmentScanner scanner_at(std::int64_t begin) const;
+  Status extend_range(SegmentScanner& scanner, const BatchHeader& last);
   Result<SegmentRead> scan(std::int64_t begin);
 
   const LogSegment& segment_;
