@@ -58,6 +58,7 @@ class Broker final : public RecordServices,
   const HeldFiles& held_files() const override { return held_files_; }
   const CopiedRecords& copied_records() const override { return copied_records_; }
   const CopiedRecords& remote_records() const override { return remote_records_; }
+  const CopiedRecords& copied_remainders() const override { return copied_remainders_; }
   RejectionLog& rejections() override { return rejections_; }
 
   bool has_lost_controller() const override;
@@ -85,6 +86,7 @@ class Broker final : public RecordServices,
   const HeldFiles held_files_;
   const CopiedRecords copied_records_;
   const CopiedRecords remote_records_{CopiedRecords::kRemoteBudgetBytes};
+  const CopiedRecords copied_remainders_;
   DiskBacklog backlog_{options_.data_dirs};
   FetchSessions fetch_sessions_{options_.fetch_sessions_max};
   Lifetime lifetime_;

@@ -1,5 +1,7 @@
 // The broker on the shared journal: its default, its flushes, and fetches from memory.
+#include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <vector>
@@ -7,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/assert_ok.h"
+#include "tests/support/stored_batches.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/metadata/metadata_log.h"
 
@@ -184,6 +187,36 @@ TEST_F(BrokerJournal, BoundsTheCopiedBytesAndStillMakesProgress) {
   EXPECT_EQ(fetch(1, kPartitionCount), CopiedRecords::kResponseBytesMax / batch_bytes);
   const std::shared_ptr<void> unsent = copied.charge(CopiedRecords::kBudgetBytes);
   EXPECT_EQ(fetch(1, kPartitionCount), 1U);
+}
+
+TEST_F(BrokerJournal, CopiesTheLastBytesOfTheFilesWhileTheirOwnBudgetLasts) {
+  const std::string value(20'000, 'v');
+  produce(1, value);
+  ASSERT_OK(first_log().flush());
+  const std::shared_ptr<void> other =
+      sim_.broker().copied_records().charge(CopiedRecords::kBudgetBytes);
+  EXPECT_EQ(fetch(1), 1U);
+  EXPECT_EQ(client_.file_bytes(), 0);
+
+  const std::shared_ptr<void> unsent =
+      sim_.broker().copied_remainders().charge(CopiedRecords::kBudgetBytes);
+
+  EXPECT_EQ(fetch(1), 1U);
+  EXPECT_EQ(client_.file_bytes(), std::ssize(batch_of({value}).bytes()));
+}
+
+TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
+  const auto disk = std::make_shared<SimDisk>();
+  std::vector<std::byte> stored = testing::stored_batch(0, 10);
+  std::ranges::copy(testing::stored_legacy_batch(1, 10), std::back_inserter(stored));
+  ASSERT_OK(disk->write_file("/data/t-0/00000000000000000000.log", stored));
+  SimBroker sim({}, disk);
+  SimClient client(sim);
+
+  const auto response = client.call<FetchPartitionsResponse>(kFetch, 11, fetch_from("t", 0));
+
+  EXPECT_TRUE(std::ranges::equal(response.topics.at(0).partitions.at(0).records.bytes, stored));
+  EXPECT_EQ(client.file_bytes(), std::ssize(stored));
 }
 
 TEST(CopiedRecordsTest, AreCountedUntilTheMessageIsDestroyed) {

@@ -1,5 +1,5 @@
-// Counts the record bytes that unsent Fetch responses have copied from the logs' memory, or from
-// downloaded blocks.
+// Counts the record bytes that unsent Fetch responses have copied from the logs' memory, from the
+// ends of segment files, or from downloaded blocks.
 #pragma once
 
 #include <algorithm>

@@ -113,7 +113,7 @@ void FetchCall::try_fetch() {
     const FetchBudgets budgets{
         broker_.held_files(),
         examiner_.is_follower() ? session_->copied_records() : broker_.copied_records(),
-        broker_.remote_records()};
+        broker_.remote_records(), broker_.copied_remainders()};
     reader_ = std::make_unique<PartitionReader>(loop_, examiner_.isolation(), bytes_min_,
                                                 bytes_max_, budgets);
     return read_from(0);

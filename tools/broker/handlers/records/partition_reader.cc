@@ -1,5 +1,6 @@
 // Batches in segment files are sent with sendfile. The newest batches are only in the log's memory:
-// they are copied into the response, without a system call. So are those of downloaded blocks.
+// they are copied into the response, without a system call. So are those of downloaded blocks,
+// and the last few in the files, which would cost two system calls for each partition to send.
 #include "tools/broker/handlers/records/partition_reader.h"
 
 #include <algorithm>
@@ -14,7 +15,7 @@ namespace {
 /// sealed, its remaining partitions return no records, as they do at the byte limit. While all
 /// responses together exhaust their budget, one such file is enough.
 constexpr std::size_t kSealedFilesMax = 128;
-/// Up to this many bytes before the end of the files are copied together with the batches in
+/// Up to this many bytes before the end of the files are copied, together with any batches in
 /// memory. A consumer that is further behind gets file ranges up to that end.
 constexpr std::int64_t kCopiedFileBytesMax = 64 << 10;
 
@@ -37,6 +38,13 @@ std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
                          static_cast<double>(first->next_offset - wanted.offset);
   const double bytes = std::max(batches, 1.0) * static_cast<double>(first->bytes);
   return static_cast<std::int64_t>(std::min(bytes, static_cast<double>(INT32_MAX)));
+}
+
+/// A copy converts legacy batches, but clients and followers must get them as they are stored.
+bool has_met_legacy_batch(const Result<FetchPage>& page) {
+  if (page.ok()) return page->has_converted_batches;
+  return page.error().code == ErrorCode::kInvalidRecord ||
+         page.error().code == ErrorCode::kCorruptBatch;
 }
 
 bool is_bucket_failure(const Error& error) {
@@ -62,22 +70,32 @@ std::int64_t PartitionReader::downloads_max(const RemoteOptions& options) const 
 
 /// Chooses between file ranges and bytes, and lowers the byte limit to match. The log serves either
 /// form at any offset, so a wrong estimate or a concurrent write only costs time.
-FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) const {
+FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) {
   const Offset file_end = log.file_end();
+  copies_ = &local_;
   if (wanted.offset < file_end) {
-    if (visible_end(log.offsets(), wanted.isolation) <= file_end) return wanted;
-    if (wanted.bytes_max == 0 && !wanted.at_least_one) return wanted;
-    const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
-    if (in_files > std::min({kCopiedFileBytesMax, wanted.bytes_max, local_.bytes_left})) {
-      // A shortened page counts as a backlog, so there must be fetch.min.bytes behind it.
-      wanted.bytes_max = std::min(wanted.bytes_max, std::max(in_files, bytes_min_));
-      return wanted;
+    // Beyond this, the page ends far from the batches in memory, although the bound is not exact.
+    const std::int64_t far = 2 * wanted.bytes_max + kCopiedFileBytesMax + 1;
+    const std::int64_t bound = log.file_bytes_from(wanted.offset, far);
+    if (visible_end(log.offsets(), wanted.isolation) <= file_end) {
+      if (bound > std::min(kCopiedFileBytesMax, remainders_.bytes_left)) return wanted;
+      copies_ = &remainders_;
+    } else if (const std::int64_t copied_max =
+                   std::min({kCopiedFileBytesMax, wanted.bytes_max, local_.bytes_left});
+               bound > copied_max) {
+      if (bound == far || (wanted.bytes_max == 0 && !wanted.at_least_one)) return wanted;
+      const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
+      if (in_files > copied_max) {
+        // A shortened page counts as a backlog, so there must be fetch.min.bytes behind it.
+        wanted.bytes_max = std::min(wanted.bytes_max, std::max(in_files, bytes_min_));
+        return wanted;
+      }
     }
   }
   wanted.file_ranges_only = false;
   wanted.range_check = RangeCheck::kNever;
   wanted.verify_crc = wanted.offset < file_end;
-  wanted.bytes_max = std::min(wanted.bytes_max, local_.bytes_left);
+  wanted.bytes_max = std::min(wanted.bytes_max, copies_->bytes_left);
   return wanted;
 }
 
@@ -87,7 +105,7 @@ void PartitionReader::take_records(const Log& log, const FetchPage& page, Record
     out.copied.reserve(static_cast<std::size_t>(page.bytes));
     for (const RecordBatchView& batch : page.batches())
       out.copied.insert(out.copied.end(), batch.bytes().begin(), batch.bytes().end());
-    CopyAllowance& allowance = is_remote_ ? remote_ : local_;
+    CopyAllowance& allowance = is_remote_ ? remote_ : *copies_;
     out.charge = allowance.budget.charge(page.bytes);
     allowance.bytes_left = std::max<std::int64_t>(allowance.bytes_left - page.bytes, 0);
     if (page.bytes > CopiedRecords::kResponseBytesMax) thread_buffer() = FetchBuffer();
@@ -118,8 +136,7 @@ FetchRequest PartitionReader::remote_request_for(const WantedPartition& asked) c
   return wanted;
 }
 
-FetchRequest PartitionReader::request_for(const FetchSource& source,
-                                          const WantedPartition& asked) const {
+FetchRequest PartitionReader::request_for(const FetchSource& source, const WantedPartition& asked) {
   const Log& log = *source.partition->log;
   FetchRequest wanted;
   wanted.offset = asked.offset;
@@ -129,7 +146,7 @@ FetchRequest PartitionReader::request_for(const FetchSource& source,
   wanted.file_ranges_only = true;
   wanted.verify_epochs = source.partition->replica != nullptr && asked.offset < log.file_end();
   wanted.range_check = source.range_check;
-  return choose_form(log, wanted);
+  return &source == legacy_source_ ? wanted : choose_form(log, wanted);
 }
 
 /// Returns false if the read must be repeated with the changed `asked`.
@@ -143,6 +160,9 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
     missing_offset_ = asked.offset;  // the download reports the failure, or overcomes it
     return true;
   }
+  if (!is_remote_ && has_met_legacy_batch(page) &&
+      std::exchange(legacy_source_, &source) != &source)
+    return false;
   if (page.ok() && is_remote_) {
     if (page->bytes == 0 && page->next_offset > asked.offset) {
       asked.offset = page->next_offset;  // the block ends in a gap

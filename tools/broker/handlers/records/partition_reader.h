@@ -31,6 +31,7 @@ struct FetchBudgets {
   const HeldFiles& held;
   const CopiedRecords& copied;
   const CopiedRecords& remote;
+  const CopiedRecords& remainders;  ///< of segment files
 };
 
 /// Reads partitions in the order of the calls, until it has `bytes_max`.
@@ -43,6 +44,7 @@ class PartitionReader {
       : held_(budgets.held),
         local_{budgets.copied, budgets.copied.allowance()},
         remote_{budgets.remote, budgets.remote.allowance()},
+        remainders_{budgets.remainders, budgets.remainders.allowance()},
         loop_(loop),
         isolation_(isolation),
         bytes_min_(bytes_min),
@@ -73,16 +75,19 @@ class PartitionReader {
   };
 
   FetchRequest remote_request_for(const WantedPartition& asked) const;
-  FetchRequest request_for(const FetchSource& source, const WantedPartition& asked) const;
+  FetchRequest request_for(const FetchSource& source, const WantedPartition& asked);
   std::int64_t limit_for(const WantedPartition& asked) const;
   bool accept(const Result<FetchPage>& page, const FetchSource& source, WantedPartition& asked,
               FetchedPartition& out);
-  FetchRequest choose_form(const Log& log, FetchRequest wanted) const;
+  FetchRequest choose_form(const Log& log, FetchRequest wanted);
   void take_records(const Log& log, const FetchPage& page, RecordSet& out);
 
   const HeldFiles& held_;
   CopyAllowance local_;
   CopyAllowance remote_;
+  CopyAllowance remainders_;
+  CopyAllowance* copies_ = &local_;             // of the running read, unless it is remote
+  const FetchSource* legacy_source_ = nullptr;  // must be read as file ranges
   Loop& loop_;
   const Isolation isolation_;
   const std::int64_t bytes_min_;

@@ -21,6 +21,8 @@ class RecordServices : public virtual Node {
   virtual const CopiedRecords& copied_records() const = 0;
   /// A budget of its own, so that readers of the bucket do not shorten the pages of others.
   virtual const CopiedRecords& remote_records() const = 0;
+  /// The same for the last bytes of segment files.
+  virtual const CopiedRecords& copied_remainders() const = 0;
   virtual RejectionLog& rejections() = 0;
   virtual DiskBacklog& backlog() = 0;
   virtual FetchSessions& fetch_sessions() = 0;
