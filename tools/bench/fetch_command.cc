@@ -39,6 +39,7 @@ struct FetchArguments {
   bool no_verify_crc = false;
   bool cold = false;
   bool file_ranges = false;
+  bool as_broker = false;
   std::string commit;
   bench::LoadArguments load;
 
@@ -119,6 +120,8 @@ Result<bench::FetchPlan> plan_fetches(const FetchArguments& arguments, const Log
   plan.request.isolation = committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
   plan.request.verify_crc = arguments.checks_crc();
   plan.request.file_ranges_only = arguments.file_ranges;
+  plan.renews_buffer = arguments.as_broker;
+  if (arguments.as_broker) plan.request.range_check = RangeCheck::kWhenInDoubt;
   if (arguments.file_ranges && arguments.verify_crc) plan.request.range_check = RangeCheck::kAlways;
   if (arguments.cold) {
     ONCELOG_TRY_ASSIGN(plan.evicted, bench::evict_partition(log.directory()));
@@ -171,6 +174,9 @@ bench::Report report_of(const FetchArguments& arguments, const FetchRun& run) {
       {"page cache", text("{}; {:.0f} bytes per fetch came from the disk",
                           arguments.cold ? "evicted" : "kept", run.disk_bytes)},
       {"threads", text("{}", arguments.threads)}};
+  if (arguments.as_broker)
+    report.options.emplace_back("as a broker",
+                                "offsets and bytes from the disk checked, a new buffer each time");
   if (arguments.log.empty()) report.options.emplace_back("commit", arguments.commit);
   report.environment = bench::Environment::of_directory(
       arguments.log.empty() ? arguments.load.directory : arguments.log);
@@ -191,6 +197,7 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
                        {"verify_crc", arguments.checks_crc()},
                        {"cold", arguments.cold},
                        {"file_ranges", arguments.file_ranges},
+                       {"as_broker", arguments.as_broker},
                        {"disk_bytes_per_fetch", run.disk_bytes},
                        {"rate", run.result.rate},
                        {"unbegun", run.result.unbegun},
@@ -207,6 +214,7 @@ int run_fetch(FetchArguments& arguments) {
     return fail(make_error(ErrorCode::kInvalidArgument,
                            "--verify-crc and --no-verify-crc are mutually exclusive"));
   }
+  arguments.file_ranges = arguments.file_ranges || arguments.as_broker;
   if (const auto rates = rates_of(arguments.load); !rates.ok()) return fail(rates.error());
   const Result<LogToRead> opened = open_log_to_read(arguments);
   if (!opened.ok()) return fail(opened.error());
@@ -250,8 +258,9 @@ void add_bench_fetch(Command& bench) {
       .flag("--no-verify-crc", arguments->no_verify_crc, "skip CRC verification")
       .flag("--cold", arguments->cold,
             "evict the log from the page cache before each random fetch or sequential pass")
-      .flag("--file-ranges", arguments->file_ranges,
-            "fetch file ranges and pass them to sendfile, as a broker does")
+      .flag("--file-ranges", arguments->file_ranges, "fetch file ranges and pass them to sendfile")
+      .flag("--as-broker", arguments->as_broker,
+            "as --file-ranges, with the checks of `serve` and a new buffer for each fetch")
       .number("--rate", arguments->load.times.rate, "fetches per second; 0 for a closed loop", 0,
               10'000'000)
       .number("--threads", arguments->threads, "reader threads", 1, 4096);

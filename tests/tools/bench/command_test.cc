@@ -157,7 +157,7 @@ TEST_F(BenchCommands, FetchReadsALogThatItMakesInOrderAndAnywhere) {
 TEST_F(BenchCommands, ColdFetchesReadTheDiskUnlessTheLogIsInMemory) {
   struct statfs mounted {};
   ASSERT_EQ(::statfs(at(".").c_str(), &mounted), 0);
-  for (const std::string options : {"", "--order random", "--file-ranges"}) {
+  for (const std::string options : {"", "--order random", "--file-ranges", "--as-broker"}) {
     const Json summary = measure_load("fetch --log-mib 1 --page-bytes 262144 --cold " + options);
 
     const bool from_disk =

@@ -92,6 +92,7 @@ void FetchCaller::prepare() {
 
 Status FetchCaller::run() {
   ONCELOG_TRY(prepared_);
+  if (plan_.renews_buffer) buffer_ = FetchBuffer();
   ONCELOG_TRY_ASSIGN(const FetchPage page, log_.fetch(request_, buffer_));
   for (const FileRange& range : page.file_ranges())
     ONCELOG_TRY(send_file_range(range, plan_.sink));

@@ -15,6 +15,7 @@ struct FetchPlan {
   Offset begin = 0;
   Offset end = 0;  ///< > `begin`
   bool random = false;
+  bool renews_buffer = false;  ///< so that each fetch searches the index
   /// Files to evict from the page cache before each random fetch or sequential pass.
   std::vector<std::string> evicted;
   int sink = -1;  ///< the descriptor that file ranges are sent to
