@@ -207,12 +207,14 @@ TEST(BrokerFetch, OneResponsePinsABoundedNumberOfSealedSegments) {
   SimClient client(sim);
   create_topic(client, "wide", kPartitions);
   FetchPartitionsRequest request = fetch_from("wide", 0);
+  request.bytes_max = 50 << 20;
   request.topics[0].partitions.clear();
   for (std::int32_t i = 0; i < kPartitions; ++i) {
     Log& log = *sim.broker().topics().find("wide", i)->log;
     for (int segment = 0; segment < 5; ++segment) {
       ASSERT_TRUE(log.roll().ok());
-      ASSERT_TRUE(log.append(batch_of({"v"})).ok());
+      // Smaller ones would be copied, which pins no segment.
+      ASSERT_TRUE(log.append(batch_of({std::string(14'000, 'v')})).ok());
     }
     request.topics[0].partitions.push_back({i, kNoLeaderEpoch, 0, kNoOffset, 1 << 20});
   }

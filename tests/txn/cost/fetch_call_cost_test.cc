@@ -101,7 +101,8 @@ TEST_P(FetchCalls, OfACachedLogAreFew) {
 
   ASSERT_EQ(counts->size(), 4U);
   const std::size_t of_counting = counts->at(0);
-  EXPECT_LE(counts->at(1) - of_counting, 50U);  // sending takes up to ten more
+  EXPECT_LE(counts->at(1) - of_counting, 50U);                      // sending takes up to ten more
+  if (std::get<Contents>(GetParam()) == Contents::kLegacy) return;  // a broker copies none of these
   EXPECT_LE(counts->at(2) - of_counting, has_filter || ::prctl(PR_GET_SECCOMP) > 0 ? 10U : 6U);
 }
 

@@ -73,7 +73,7 @@ Walked read_ranges(const LogSegment& segment, const FetchRequest& request, Offse
   FetchPageBuilder builder(buffer, request, access);
   const Result<SegmentRead> read = SegmentReader(segment, request, stop, builder).read(0);
   Walked page;
-  if (!read.ok()) return {.error = to_string(read.error())};
+  if (!read.ok()) return {{}, 0, to_string(read.error())};
   if (read->fault) page.error = to_string(read->fault->error);
   for (std::size_t i = 0; i < builder.count(); ++i)
     page.offsets.push_back(builder.header(i).base_offset);
@@ -102,7 +102,10 @@ TEST_P(RangeWalk, AgreesWithTheScanner) {
     SidecarSegment summary;
     summary.size = std::ssize(stored.bytes);
     summary.last_offset = stored.end - 1;
-    const LogSegment segment(cache, "/t-0/0", summary, 0);
+    LogSegment segment(cache, "/t-0/0", summary, 0);
+    // Rebuilding the indexes would find the corruption first.
+    segment.pin(io.files().open("/t-0/0.log", OpenMode::kRead).value(),
+                std::make_shared<SegmentIndexes>());
     segment.unverified().remove(0, summary.size);
     for (const RangeCheck check :
          {RangeCheck::kNever, RangeCheck::kWhenInDoubt, RangeCheck::kAlways}) {

@@ -60,7 +60,7 @@ class FetchPageBuilder {
   /// Adds consecutive batches of `file` as a range: first each header, and then all their bytes.
   void add_to_range(const BatchHeader& header) {
     count_batch(header);
-    if (keeps_headers_) headers_.push_back(header);
+    if (request_.verdicts || request_.verify_epochs) headers_.push_back(header);
   }
   void add_range(const std::shared_ptr<File>& file, std::int64_t position, std::int64_t bytes);
 
@@ -87,7 +87,6 @@ class FetchPageBuilder {
   FetchBuffer& buffer_;
   const FetchRequest& request_;
   DiskAccess& access_;
-  const bool keeps_headers_ = request_.verdicts || request_.verify_epochs;
   bool has_converted_ = false;
   std::size_t memory_used_ = 0;
   std::size_t count_ = 0;
