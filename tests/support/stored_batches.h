@@ -17,14 +17,16 @@
 
 namespace oncelog::testing {
 
-/// An uncompressed message of magic 1, without a key.
-inline std::vector<std::byte> stored_legacy_batch(Offset offset, std::size_t value_bytes) {
+/// A message of magic 1, without a key. Its value is zeros, even if it declares a codec.
+inline std::vector<std::byte> stored_legacy_batch(Offset offset, std::size_t value_bytes,
+                                                  Codec codec = Codec::kNone) {
   constexpr std::size_t kValueAt = 34;
   std::vector<std::byte> bytes(kValueAt + value_bytes);
   const std::span<std::byte> out(bytes);
   store_be(out, 0, offset);
   store_be(out, 8, static_cast<std::int32_t>(bytes.size() - 12));
   store_be(out, 16, std::int8_t{1});
+  store_be(out, 17, static_cast<std::int8_t>(codec));
   store_be(out, 18, TimestampMs{1});
   store_be(out, 26, std::int32_t{-1});
   store_be(out, 30, static_cast<std::int32_t>(value_bytes));

@@ -209,6 +209,8 @@ TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
   const auto disk = std::make_shared<SimDisk>();
   std::vector<std::byte> stored = testing::stored_batch(0, 10);
   std::ranges::copy(testing::stored_legacy_batch(1, 10), std::back_inserter(stored));
+  // Its value is not gzip data, so an attempt to convert it would report corruption.
+  std::ranges::copy(testing::stored_legacy_batch(2, 10, Codec::kGzip), std::back_inserter(stored));
   ASSERT_OK(disk->write_file("/data/t-0/00000000000000000000.log", stored));
   SimBroker sim({}, disk);
   SimClient client(sim);
@@ -217,6 +219,8 @@ TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
 
   EXPECT_TRUE(std::ranges::equal(response.topics.at(0).partitions.at(0).records.bytes, stored));
   EXPECT_EQ(client.file_bytes(), std::ssize(stored));
+  EXPECT_NE(sim.broker().store().metrics_text().value().find("oncelog_damaged_logs 0\n"),
+            std::string::npos);
 }
 
 TEST(CopiedRecordsTest, AreCountedUntilTheMessageIsDestroyed) {

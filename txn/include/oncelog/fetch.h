@@ -41,6 +41,9 @@ struct FetchRequest {
   /// history. Followers derive their own history from it. The first such fetch that meets an offset
   /// gap in a sealed segment also verifies that whole segment, which `try_fetch` cannot do.
   bool verify_epochs = false;
+  /// If false, a page of batches that reaches a local legacy batch fails with kUnsupportedFormat
+  /// instead of converting it. File ranges are never converted.
+  bool convert_legacy = true;
 };
 
 /// The outcome of a batch's transaction at the time of the fetch.
@@ -125,9 +128,8 @@ class FetchPage {
   Offset high_watermark = 0;
   Offset last_stable_offset = 0;
   Offset log_end = 0;
-  std::int64_t bytes = 0;              ///< sum of the batches' sizes as stored
-  std::int64_t bytes_needed = 0;       ///< without `at_least_one`: size of a first batch too large
-  bool has_converted_batches = false;  ///< some of `batches` are stored as legacy batches
+  std::int64_t bytes = 0;         ///< sum of the batches' sizes as stored
+  std::int64_t bytes_needed = 0;  ///< without `at_least_one`: size of a first batch too large
 
  private:
   friend class FetchPageBuilder;

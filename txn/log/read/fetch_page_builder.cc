@@ -104,8 +104,11 @@ Status FetchPageBuilder::add(const ScannedBatch& batch, const std::shared_ptr<Fi
   }
   Buffer copy;
   if (batch.header.magic < 2) {
+    if (!request_.convert_legacy) {
+      return make_error(ErrorCode::kUnsupportedFormat, "the batch has a legacy format")
+          .with_offset(batch.header.base_offset);
+    }
     ONCELOG_TRY_ASSIGN(copy, convert_legacy(batch.header, batch.bytes));
-    has_converted_ = true;
   } else {
     copy = Buffer::copy_of(batch.bytes);
   }
@@ -160,7 +163,6 @@ FetchPage FetchPageBuilder::finish() {
   page.file_ranges_ = std::move(ranges_);
   page.isolation_ = request_.isolation;
   page.bytes = stored_bytes_;
-  page.has_converted_batches = has_converted_;
   return page;
 }
 

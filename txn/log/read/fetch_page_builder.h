@@ -55,7 +55,7 @@ class FetchPageBuilder {
 
   /// Adds a scanned batch, as a copy or, with `file_ranges_only`, as a range of `file`. A copied
   /// legacy batch is converted to v2: kInvalidRecord or kCorruptBatch if its records cannot be
-  /// read.
+  /// read, and kUnsupportedFormat if the request forbids that.
   Status add(const ScannedBatch& batch, const std::shared_ptr<File>& file);
   /// Adds consecutive batches of `file` as a range: first each header, and then all their bytes.
   void add_to_range(const BatchHeader& header) {
@@ -87,7 +87,6 @@ class FetchPageBuilder {
   FetchBuffer& buffer_;
   const FetchRequest& request_;
   DiskAccess& access_;
-  bool has_converted_ = false;
   std::size_t memory_used_ = 0;
   std::size_t count_ = 0;
   std::int64_t stored_bytes_ = 0;

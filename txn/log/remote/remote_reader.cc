@@ -198,6 +198,7 @@ void RemoteReader::read_ahead(const RemoteSegment& segment, const ItemPtr& table
 Result<FetchPage> RemoteReader::fetch(FetchRequest request, FetchBuffer& buffer, DiskAccess& access,
                                       Offset limit) const {
   request.file_ranges_only = false;
+  request.convert_legacy = true;  // there are no file ranges to fetch instead
   FetchPageBuilder builder(buffer, request, access);
   BlockRead read{request.offset};
   if (request.offset < limit) {

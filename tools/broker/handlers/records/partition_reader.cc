@@ -40,10 +40,11 @@ std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
   return static_cast<std::int64_t>(std::min(bytes, static_cast<double>(INT32_MAX)));
 }
 
-/// A copy converts legacy batches, but clients and followers must get them as they are stored.
+/// A copy cannot hold legacy batches, which clients and followers must get as they are stored.
 bool has_met_legacy_batch(const Result<FetchPage>& page) {
-  if (page.ok()) return page->has_converted_batches;
-  return page.error().code == ErrorCode::kInvalidRecord ||
+  if (page.ok()) return false;
+  return page.error().code == ErrorCode::kUnsupportedFormat ||
+         page.error().code == ErrorCode::kInvalidRecord ||
          page.error().code == ErrorCode::kCorruptBatch;
 }
 
@@ -93,6 +94,7 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) {
     }
   }
   wanted.file_ranges_only = false;
+  wanted.convert_legacy = false;
   wanted.range_check = RangeCheck::kNever;
   wanted.verify_crc = wanted.offset < file_end;
   wanted.bytes_max = std::min(wanted.bytes_max, copies_->bytes_left);
