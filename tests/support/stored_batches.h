@@ -17,9 +17,9 @@
 
 namespace oncelog::testing {
 
-/// A message of magic 1, without a key. Its value is zeros, even if it declares a codec.
-inline std::vector<std::byte> stored_legacy_batch(Offset offset, std::size_t value_bytes,
-                                                  Codec codec = Codec::kNone) {
+/// A message of magic 1, without a key. Its value is zeros, whichever codec it declares.
+inline std::vector<std::byte> stored_legacy_message(Offset offset, std::size_t value_bytes,
+                                                    Codec codec) {
   constexpr std::size_t kValueAt = 34;
   std::vector<std::byte> bytes(kValueAt + value_bytes);
   const std::span<std::byte> out(bytes);
@@ -33,6 +33,10 @@ inline std::vector<std::byte> stored_legacy_batch(Offset offset, std::size_t val
   const auto* const covered = reinterpret_cast<const Bytef*>(out.subspan(16).data());
   store_be(out, 12, static_cast<std::uint32_t>(::crc32_z(0, covered, bytes.size() - 16)));
   return bytes;
+}
+
+inline std::vector<std::byte> stored_legacy_batch(Offset offset, std::size_t value_bytes) {
+  return stored_legacy_message(offset, value_bytes, Codec::kNone);
 }
 
 /// A batch of one record, in leader epoch 0.

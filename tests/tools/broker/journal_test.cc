@@ -210,7 +210,8 @@ TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
   std::vector<std::byte> stored = testing::stored_batch(0, 10);
   std::ranges::copy(testing::stored_legacy_batch(1, 10), std::back_inserter(stored));
   // Its value is not gzip data, so an attempt to convert it would report corruption.
-  std::ranges::copy(testing::stored_legacy_batch(2, 10, Codec::kGzip), std::back_inserter(stored));
+  std::ranges::copy(testing::stored_legacy_message(2, 10, Codec::kGzip),
+                    std::back_inserter(stored));
   ASSERT_OK(disk->write_file("/data/t-0/00000000000000000000.log", stored));
   SimBroker sim({}, disk);
   SimClient client(sim);
