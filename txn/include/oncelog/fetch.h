@@ -106,7 +106,8 @@ class FetchBuffer {
 };
 
 /// The result of a fetch. It holds whole batches, so the first may start before the requested
-/// offset. Legacy batches (magic 0 and 1) are converted to v2 with the same offsets and records.
+/// offset. By default, `batches` has legacy batches (magic 0 and 1) converted to v2, with the same
+/// offsets and records.
 ///
 /// LIFETIME  borrows the FetchBuffer; file ranges pin their segments. May outlive the log, but not
 /// the store.

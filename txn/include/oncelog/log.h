@@ -154,6 +154,7 @@ class Log {
   /// - kOffsetGap: a segment is missing; `Error::offset` is the next available offset.
   /// - kBusy: a concurrent truncation interfered; retry.
   /// - kRemoteUnavailable, kRemoteCorrupt: the block could not be downloaded, or was wrong twice.
+  /// - kUnsupportedFormat: the page reaches a legacy batch, and `convert_legacy` is false.
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
   /// As `fetch`, but returns nothing where that might wait for the disk, the bucket or the log's
   /// shard.
