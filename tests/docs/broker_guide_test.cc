@@ -1,4 +1,4 @@
-// The functions of docs/guides/building-a-broker.md never expose an unreplicated record, and never
+// The functions of docs/guides/replication.md never expose an unreplicated record, and never
 // lose a replicated one.
 #include <chrono>
 #include <cstdio>

@@ -66,7 +66,7 @@ TEST_F(Manual, BillingExamplePrintsItsError) {
 
 TEST_F(Manual, ReplicationExampleDivergesAndReconciles) {
   EXPECT_EQ(run(ONCELOG_README_REPLICAS),
-            between(text_of("docs/guides/building-a-broker.md"), "```text\n", "```"));
+            between(text_of("docs/guides/replication.md"), "```text\n", "```"));
 }
 
 TEST_F(Manual, BrokerGuideQuotesOnlyCompiledCode) {
@@ -75,7 +75,9 @@ TEST_F(Manual, BrokerGuideQuotesOnlyCompiledCode) {
     for (const auto& file : std::filesystem::directory_iterator(repository() / example))
       compiled += text_of(file.path());
   }
-  const auto snippets = all_between(text_of("docs/guides/building-a-broker.md"), "```cpp\n", "```");
+  const std::string guides =
+      text_of("docs/guides/building-a-broker.md") + text_of("docs/guides/replication.md");
+  const auto snippets = all_between(guides, "```cpp\n", "```");
 
   ASSERT_FALSE(snippets.empty());
   for (const std::string& snippet : snippets) {
@@ -87,9 +89,8 @@ TEST_F(Manual, BrokerGuideQuotesOnlyCompiledCode) {
 }
 
 TEST_F(Manual, DrawsEveryOffsetOfALog) {
-  const std::string drawing =
-      between(between(text_of("docs/guides/building-a-broker.md"), "## The offsets", "\n## "),
-              "```text", "```");
+  const std::string drawing = between(
+      between(text_of("docs/guides/replication.md"), "## The offsets", "\n## "), "```text", "```");
   const auto fields =
       all_between(between(text_of("txn/include/oncelog/log.h"), "struct LogOffsets {", "\n};"),
                   "\n  Offset ", " ");

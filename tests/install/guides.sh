@@ -40,8 +40,10 @@ documented_settings() {
 
 # Without the session on a fixed port; single_broker/check.sh runs that broker.
 guide_broker() {
-  commands guides/building-a-broker.md | grep -vE '^(\./my_broker|kill)|9092' |
-    follow | grep -x paid >/dev/null
+  {
+    commands guides/building-a-broker.md
+    commands guides/replication.md
+  } | grep -vE '^(\./my_broker|kill)|9092' | follow | grep -x paid >/dev/null
 }
 
 # guide_latency [SED-SCRIPT]: without `bench slow-disk`, which needs root and has its own tests,
