@@ -162,7 +162,7 @@ TEST(References, ToMissingFilesAndSectionsAreDetected) {
 
 TEST(References, InPagesExist) {
   for (const char* folder : {"", "docs", "docs/guides", "docs/reference", "docs/internals", "bench",
-                             "tests", "tests/txn/cost", "tools/cli/script"}) {
+                             "tests", "tests/txn/cost", "txn", "tools", "tools/cli/script"}) {
     for (const fs::path& page : files_in(folder, ".md"))
       expect_no_dead_references(page);
   }
