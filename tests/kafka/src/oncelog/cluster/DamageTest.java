@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Produces the table of docs/reference/cluster.md#damaged-replicas. Each kind of damage has a topic,
- * which broker 1 leads.
+ * Produces the table of docs/reference/cluster.md#damaged-replicas. Each kind of damage has a
+ * topic, which broker 1 leads.
  */
 class DamageTest {
   private static final List<String> KEYS = IntStream.range(0, 25).mapToObj(i -> "k" + i).toList();
