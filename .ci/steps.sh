@@ -79,6 +79,13 @@ step_shell() {
     xargs -0 shellcheck --external-sources
 }
 
+# Debian has no actionlint, so this builds it, in a version that Debian 12's Go 1.19 can compile.
+step_workflows() {
+  command -v go >/dev/null || install_packages golang-go ca-certificates
+  GOBIN=$PWD/build/actionlint CGO_ENABLED=0 go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.7
+  build/actionlint/actionlint .github/workflows/*.yml
+}
+
 # ruff, mypy, gofmt and go vet.
 step_client_lint() {
   tests/kafka/clients/run lint
@@ -86,6 +93,11 @@ step_client_lint() {
   "$bin/ruff" check --no-cache tests/previous
   "$bin/ruff" format --no-cache --diff tests/previous
   "$bin/mypy" --strict --cache-dir=/dev/null tests/previous
+  "$bin/ruff" check --no-cache --config tests/previous/ruff.toml conanfile.py
+  "$bin/ruff" format --no-cache --config tests/previous/ruff.toml --diff conanfile.py
+  # Conan is not installed here, so its base class has no type.
+  "$bin/mypy" --strict --ignore-missing-imports --allow-subclassing-any --cache-dir=/dev/null \
+    conanfile.py
 }
 
 # The C examples and the bindings. Toolchains from another source are accepted.
@@ -330,6 +342,7 @@ step_tsan() {
 
 # The fallback for systems that refuse io_uring, as most containers do.
 step_posix() {
+  install_clients
   build_release
   ONCELOG_IO=posix run_tests release -L '^(io|txn|store|tools)$'
 }
@@ -466,6 +479,13 @@ step_cargo_git() {
   install_packages make
   command -v cargo >/dev/null || install_packages cargo
   tests/install/cargo_git.sh
+}
+
+step_conan() {
+  install_packages make python3-venv
+  [[ -x build/conan/bin/pip ]] || python3 -m venv --clear build/conan
+  build/conan/bin/pip install --quiet --disable-pip-version-check conan==2.34.0
+  PATH=$PWD/build/conan/bin:$PATH tests/install/conan.sh "${CMAKE_BUILD_PARALLEL_LEVEL:-$(build_jobs /)}"
 }
 
 step_debian() {
