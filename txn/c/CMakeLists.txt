@@ -58,7 +58,8 @@ target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c/state.h
   ../include/oncelog/c/store.h
   ../include/oncelog/c/table.h
-  ../include/oncelog/c/types.h)
+  ../include/oncelog/c/types.h
+  ../include/oncelog/version.h)
 target_include_directories(oncelog_c PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(oncelog_c PRIVATE ONCELOG_VERSION="${PROJECT_VERSION}")
 target_compile_options(oncelog_c PRIVATE -fno-semantic-interposition)
