@@ -24,7 +24,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       route_(*env_.shard),
       lifecycle_(metadata_, [this] { tasks_.start(reloader_.recover()); }),
       timer_(env_, [this] { return tick(); }),
-      tasks_(env_, timer_, [this] { return tail_.drain(); }),
+      tasks_(env_, timer_, [this] { return writer_.drain(); }),
       gate_(lifecycle_),
       background_(env_, metadata_, lifecycle_, tasks_),
       damage_([this](std::string message) {
@@ -38,25 +38,25 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       derived_files_(context()),
       sidecar_(context(), derived_files_),
       settings_(context()),
-      tail_(context()),
-      roller_(context(), derived_files_, sidecar_, tail_),
-      appender_(context(), derived_files_, sidecar_, tail_, roller_,
+      writer_(context()),
+      roller_(context(), derived_files_, sidecar_, writer_),
+      appender_(context(), derived_files_, sidecar_, writer_, roller_,
                 [this] {
                   if (CheckpointScheduler* const saves = checkpoints()) saves->save_with_tail();
                 }),
-      preparer_(context(), derived_files_, tail_, appender_),
-      checkpoint_scheduler_(context(), derived_files_, sidecar_, tail_),
+      preparer_(context(), derived_files_, writer_, appender_),
+      checkpoint_scheduler_(context(), derived_files_, sidecar_, writer_),
       copy_(context(), [this] { on_copy_changed(); }),
       tiers_(context(), reader_, copy_),
       reaper_(context()),
-      retention_(context(), derived_files_, sidecar_, tail_, roller_, reaper_, copy_,
+      retention_(context(), derived_files_, sidecar_, writer_, roller_, reaper_, copy_,
                  checkpoint_scheduler_),
       swapper_(context(),
-               {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
-      compactor_(context(), derived_files_, tail_, roller_, checkpoint_scheduler_, swapper_),
+               {derived_files_, sidecar_, writer_, appender_, checkpoint_scheduler_, reaper_}),
+      compactor_(context(), derived_files_, writer_, roller_, checkpoint_scheduler_, swapper_),
       shrinker_(context(), compactor_, reaper_),
       reloader_(context(),
-                {derived_files_, tail_, appender_, preparer_, checkpoint_scheduler_, copy_},
+                {derived_files_, writer_, appender_, preparer_, checkpoint_scheduler_, copy_},
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
   env_.route = &route_;
 }
@@ -117,7 +117,7 @@ Status LogCore::install(LoadedLog loaded) {
   sidecar_.on_load(loaded.unsaved_bytes);
   if (loaded.sidecar_spares) sidecar_.mark_sparing();
   sidecar_.set_end_offset(segments_.data_end());
-  tail_.publish();
+  writer_.publish();
   if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)
     damage_.on_read_error("recovery", fault->error, fault->unconfirmed_end);
   return {};
@@ -125,7 +125,7 @@ Status LogCore::install(LoadedLog loaded) {
 
 void LogCore::on_copy_changed() {
   const ManifestCopy::Ptr copy = copy_.get();
-  tail_.acks().set_remote_start(copy ? copy->start : kUnlimited);
+  writer_.acks().set_remote_start(copy ? copy->start : kUnlimited);
   lifecycle_.set_needs_restart(copy_.needs_restart() || copy_.refuses_changes());
 }
 
@@ -161,7 +161,7 @@ std::int64_t LogCore::repeat_failed_saves() {
   };
   const auto save_sidecar = [this](const Done& done) {
     checkpoint_scheduler_.save_sidecar(done);
-    tail_.start_sync();
+    writer_.start_sync();
   };
   const auto save_epochs = [this](const Done& done) { derived_files_.ensure_epochs_saved(done); };
   return std::min({settings_ns,
@@ -175,7 +175,7 @@ std::int64_t LogCore::repeat_failed_saves() {
 
 Result<LogState> LogCore::state(const LogStateParts& parts) const {
   ONCELOG_TRY(lifecycle_.check_open());
-  Result<LogState> state = describe_log(metadata_, segments_, tail_, derived_files_, parts);
+  Result<LogState> state = describe_log(metadata_, segments_, writer_, derived_files_, parts);
   if (!state.ok() || !copy_.is_tiered()) return state;
   const LogOffsets offsets = tiers_.offsets();
   state->log_start = offsets.log_start;
@@ -188,7 +188,7 @@ Result<LogState> LogCore::state(const LogStateParts& parts) const {
 }
 
 LogGauges LogCore::gauges() const {
-  LogGauges gauges = measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
+  LogGauges gauges = measure_log(metadata_, lifecycle_, segments_, writer_, compactor_);
   gauges.unsaved_bytes = checkpoint_scheduler_.backlog().file_bytes;
   gauges.corrupt_reads = damage_.corrupt_reads();
   gauges.lost_offsets = damage_.lost_offsets();
@@ -270,14 +270,14 @@ Status LogCore::check_writable_now() const {
 
 LogPosition LogCore::accepted_position() const {
   const AppendPlacer& placer = roller_.placer();
-  const Offset end = derived_files_.base_for(tail_.ends().accepted_end());
+  const Offset end = derived_files_.base_for(writer_.ends().accepted_end());
   return {placer.base_offset(), placer.size(), placer.empty() ? placer.base_offset() : end};
 }
 
 SegmentWriter* LogCore::stage_appends() {
   const bool is_staged = lifecycle_.is_clear() && preparer_.is_idle() && !appender_.has_waiting() &&
-                         tail_.writer().stage_queued();
-  return is_staged ? &tail_.writer() : nullptr;
+                         writer_.segment_writer().stage_queued();
+  return is_staged ? &writer_.segment_writer() : nullptr;
 }
 
 bool LogCore::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
@@ -292,23 +292,23 @@ bool LogCore::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
 }
 
 std::vector<OngoingTxn> LogCore::undecided_txns() const {
-  return tail_.producers().txns().undecided(segments_.view().offsets().written_end);
+  return writer_.producers().txns().undecided(segments_.view().offsets().written_end);
 }
 
 Result<VerificationToken> LogCore::start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                       Sequence sequence, int transaction_version) {
   ONCELOG_TRY(lifecycle_.check_open());
-  return tail_.producers().start_verification(producer_id, epoch, sequence, transaction_version,
-                                              env_.clock->wall_ms());
+  return writer_.producers().start_verification(producer_id, epoch, sequence, transaction_version,
+                                                env_.clock->wall_ms());
 }
 
 void LogCore::require_verification() {
   metadata_.require_verification();
-  tail_.producers().set_options(producer_options_of(metadata_.options()));
+  writer_.producers().set_options(producer_options_of(metadata_.options()));
 }
 
 std::size_t LogCore::expire(std::optional<std::size_t> bucket) {
-  const std::size_t count = tail_.producers().expire(env_.clock->wall_ms(), bucket);
+  const std::size_t count = writer_.producers().expire(env_.clock->wall_ms(), bucket);
   if (count > 0) {
     checkpoint_scheduler_.on_producers_expired();
     timer_.wake();
@@ -332,7 +332,7 @@ Task<Result<std::size_t>> LogCore::expire_and_save() {
 void LogCore::expire_producers_from(std::size_t bucket) {
   if (!lifecycle_.check_open().ok() || lifecycle_.is(LogPhase::kReloading)) return;
   expire(bucket);
-  if (bucket + 1 < tail_.producers().producers().bucket_count())
+  if (bucket + 1 < writer_.producers().producers().bucket_count())
     route().post([self = shared_from_this(), bucket] { self->expire_producers_from(bucket + 1); });
 }
 
@@ -502,13 +502,13 @@ void LogCore::apply_options(const LogOptions& options) {
     segments_.replace(list);
   }
   appender_.update_writer_options();
-  tail_.producers().set_options(producer_options_of(metadata_.options()));
-  tail_.update_high_watermark();
-  tail_.publish();
+  writer_.producers().set_options(producer_options_of(metadata_.options()));
+  writer_.update_high_watermark();
+  writer_.publish();
   if (metadata_.options().durability != Durability::kDurable || !lifecycle_.is_open()) return;
   // A durable log must have a sync pending for all accepted data, because retried appends and
   // sidecar saves wait for it.
-  tail_.start_sync();
+  writer_.start_sync();
 }
 
 void LogCore::on_space_changed() {
@@ -566,9 +566,9 @@ Task<Signal> LogCore::run_close(Done done, std::shared_ptr<CloseGroup> group) {
     }
   }
 
-  tail_.polls().fail(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  writer_.polls().fail(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
   lifecycle_.transition(LogPhase::kClosed);
-  tail_.publish();
+  writer_.publish();
   release_files();
   const Status removed = co_await completion(
       [&](const Done& then) { reaper_.remove_last_files(compactor_.unfinished_files(), then); });
@@ -593,14 +593,14 @@ Task<Status> LogCore::sync_for_close(std::shared_ptr<CloseGroup> group) {
   lifecycle_.transition(LogPhase::kClosing);
   appender_.fail_waiting(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
   gate_.dispatch();  // a second close must not keep its group waiting
-  tail_.writer().request_sync();
-  tail_.writer().request_trim();
-  tail_.writer().pump();
+  writer_.segment_writer().request_sync();
+  writer_.segment_writer().request_trim();
+  writer_.segment_writer().pump();
   co_await tasks_.until_idle();
   // First save the derived files of rolled segments. There is one attempt, and its error becomes
   // the result of the close.
   if (lifecycle_.is(LogPhase::kClosing)) {
-    derived_files_.on_durable(tail_.ends().synced_end());
+    derived_files_.on_durable(writer_.ends().synced_end());
     derived_files_.retry_seal();
   }
   co_await completion<Signal>([&](const auto& then) {
@@ -616,7 +616,7 @@ Task<Status> LogCore::sync_for_close(std::shared_ptr<CloseGroup> group) {
 Task<Status> LogCore::write_final_files() {
   ONCELOG_ASSERT(lifecycle_.is(LogPhase::kClosing));
   segments_.stop_reads();  // so that a read of the closed file reports a closed log
-  tail_.publish();
+  writer_.publish();
   const FinalFiles last = final_files();
   // A log that was loaded clean need not rewrite unchanged files. But a failed attempt may leave
   // them renamed and not durable, so only the first attempt may skip them.
@@ -628,7 +628,7 @@ Task<Status> LogCore::write_final_files() {
   // All data is synced. If a fetch page still uses the file, it is closed with that page, and the
   // result is ignored.
   const bool is_pinned = segments_.active()->pinned_by_page();
-  const std::shared_ptr<File> file = is_pinned ? nullptr : tail_.writer().file();
+  const std::shared_ptr<File> file = is_pinned ? nullptr : writer_.segment_writer().file();
   const auto close_file = [&] {
     const Status closed = file ? file->close() : Status{};
     // The data is synced, and the descriptor is released whatever close returns.
@@ -652,7 +652,7 @@ Task<Status> LogCore::write_final_files() {
 void LogCore::release_files() {
   for (const std::shared_ptr<LogSegment>& segment : segments_.all())
     segment->close();
-  tail_.writer().release_files();
+  writer_.segment_writer().release_files();
 }
 
 Status LogCore::abandon_and_wait(const std::string& reason) {
@@ -669,7 +669,7 @@ void LogCore::abandon(const Error& why) {
   tasks_.stop_retrying();
   appender_.stop(why);
   lifecycle_.transition(LogPhase::kClosed);
-  tail_.publish_generation();
+  writer_.publish_generation();
   gate_.dispatch();
   tasks_.when_idle([this] { release_files(); });
   if (!lifecycle_.is_closing()) lifecycle_.end_close({});

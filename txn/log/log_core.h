@@ -31,7 +31,7 @@
 #include "txn/log/append/append_op.h"
 #include "txn/log/append/append_preparer.h"
 #include "txn/log/append/appender.h"
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/append/segment_roller.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/final_files.h"
@@ -179,13 +179,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   // ---- appends and replication
   void append(AppendOp& op) {
     prefetch_lines<2>(&segments_);
-    prefetch_lines<5>(&tail_);
+    prefetch_lines<5>(&writer_);
     prefetch_lines<2>(&roller_);
     lifecycle_.is_clear() && !preparer_.wants(op) ? appender_.append(op) : preparer_.add(op);
   }
-  void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
+  void flush(Done done) { writer_.flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
-  void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
+  void make_durable(Done done) { writer_.flush(std::move(done), FlushKind::kDurable); }
   /// The end of the accepted batches. Its segment may not have been created yet.
   LogPosition accepted_position() const;
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
@@ -194,18 +194,18 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Whether a record of at most `bytes` that is appended now is accepted and joins the journal's
   /// next frame, after other logs' entries of `others_bytes`.
   bool can_stage(std::int64_t bytes, std::int64_t others_bytes);
-  Offset accepted_end() const { return tail_.ends().accepted_end(); }
+  Offset accepted_end() const { return writer_.ends().accepted_end(); }
   void follow_journal() {
     segments_.withhold_unsynced();
-    tail_.writer().follow_journal();
+    writer_.segment_writer().follow_journal();
   }
   void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
-  void when(LongPoll poll) { tail_.when(std::move(poll)); }
+  void when(LongPoll poll) { writer_.when(std::move(poll)); }
   void when_leading(LongPoll poll) { appender_.when_leading(std::move(poll)); }
-  void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }
+  void cancel_waits(WaitId first, WaitId last) { writer_.polls().cancel(first, last); }
   Result<Offset> set_high_watermark(Offset offset) {
     timer_.wake();
-    return tail_.set_high_watermark(offset);
+    return writer_.set_high_watermark(offset);
   }
   /// True with Visibility::kEmbedder, or after a call of `set_high_watermark`.
   bool embedder_sets_high_watermark() const { return segments_.embedder_sets_high_watermark(); }
@@ -222,7 +222,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Status check_writable_now() const;
 
   // ---- producers
-  const ProducerState& producers() const { return tail_.producers(); }
+  const ProducerState& producers() const { return writer_.producers(); }
   /// False until a reload has ended. Meanwhile `producers` may include appends that failed.
   bool has_current_producers() const { return lifecycle_.is_open(); }
   /// The transactions whose markers readers cannot see yet.
@@ -279,7 +279,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// The producers are not sorted.
   Result<LogState> state(const LogStateParts& parts) const;
   LogGauges gauges() const;
-  std::int64_t state_bytes() const { return is_closed() ? 0 : tail_.state_bytes(); }
+  std::int64_t state_bytes() const { return is_closed() ? 0 : writer_.state_bytes(); }
 
   // ---- the data directory
   /// Records the high watermark for the data directory's next checkpoint. Does nothing during a
@@ -350,7 +350,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   [[no_unique_address]] DerivedFileWriter derived_files_;  // shares its last cache line
   SidecarBuilder sidecar_;
   SettingsWriter settings_;
-  alignas(kCacheLineBytes) LogTail tail_;
+  alignas(kCacheLineBytes) LogWriter writer_;
   alignas(kCacheLineBytes) SegmentRoller roller_;
   Appender appender_;
   AppendPreparer preparer_;

@@ -31,16 +31,16 @@ ProducerInfo describe_producer_entry(ProducerId id, const ProducerEntry& entry) 
 }  // namespace
 
 Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
-                              const LogTail& tail, const DerivedFileWriter& derived_files,
+                              const LogWriter& writer, const DerivedFileWriter& derived_files,
                               const LogStateParts& parts) {
   LogState state;
-  const ProducerTable& producers = tail.producers().producers();
+  const ProducerTable& producers = writer.producers().producers();
   if (parts.idle_producers) {
     state.producers.reserve(producers.size());
     for (const auto& [id, entry] : producers)
       state.producers.push_back(describe_producer_entry(id, entry));
   }
-  for (const OngoingTxn& txn : tail.producers().txns().open()) {
+  for (const OngoingTxn& txn : writer.producers().txns().open()) {
     state.open_txns.push_back({txn.producer_id, txn.first_offset});
     if (parts.idle_producers) continue;
     if (const KnownProducer* const producer = producers.find(txn.producer_id))
@@ -51,7 +51,7 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
         {segment->base_offset(), segment->size(), segment->largest_timestamp()});
     if (!parts.aborted_txns || segment->aborted_count() == 0) continue;
     const Result<std::shared_ptr<const SegmentIndexes>> indexes = segment->indexes();
-    if (!indexes.ok()) return busy_if_reloading(tail.current_offsets(), indexes.error());
+    if (!indexes.ok()) return busy_if_reloading(writer.current_offsets(), indexes.error());
     for (std::size_t i = 0; i < (*indexes)->txn->size(); ++i) {
       const AbortedTxn txn = (*indexes)->txn->entry(i);
       state.aborted_txns.push_back(
@@ -61,23 +61,24 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
   for (const EpochEntry& entry : metadata.epochs().entries()) {
     state.leader_epochs.push_back({entry.epoch, entry.start_offset});
   }
-  const OffsetSnapshot offsets = tail.current_offsets();
+  const OffsetSnapshot offsets = writer.current_offsets();
   state.log_start = offsets.local_start.offset;
-  state.log_end = tail.ends().written_end();
+  state.log_end = writer.ends().written_end();
   state.high_watermark = offsets.high_watermark;
   state.last_stable_offset = offsets.last_stable;
   state.first_unstable_offset =
-      tail.producers().txns().first_unstable(segments.local_start().offset).value_or(kNoOffset);
+      writer.producers().txns().first_unstable(segments.local_start().offset).value_or(kNoOffset);
   state.durable_end = offsets.durable_end;
   state.recovery_point = derived_files.recovery_point();
   return state;
 }
 
 LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle,
-                      const SegmentSet& segments, const LogTail& tail, const Compactor& compactor) {
+                      const SegmentSet& segments, const LogWriter& writer,
+                      const Compactor& compactor) {
   LogGauges out;
   out.name = metadata.name();
-  const OffsetSnapshot offsets = tail.current_offsets();
+  const OffsetSnapshot offsets = writer.current_offsets();
   out.log_start = offsets.local_start.offset;
   out.last_stable = offsets.last_stable;
   out.high_watermark = offsets.high_watermark;
@@ -86,9 +87,9 @@ LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle
   for (const std::shared_ptr<LogSegment>& segment : segments.all())
     out.bytes += segment->size();
   out.segments = static_cast<std::int64_t>(segments.all().size());
-  out.producers = static_cast<std::int64_t>(tail.producers().producers().size());
-  out.producers_evicted = tail.producers().evicted_count();
-  const OngoingTxns& txns = tail.producers().txns();
+  out.producers = static_cast<std::int64_t>(writer.producers().producers().size());
+  out.producers_evicted = writer.producers().evicted_count();
+  const OngoingTxns& txns = writer.producers().txns();
   out.open_txns = static_cast<std::int64_t>(txns.open_count());
   if (const std::optional<OngoingTxn> oldest = txns.first_open())
     out.oldest_txn_ms = oldest->since_ms;

@@ -6,7 +6,7 @@
 #include "oncelog/log_state.h"
 #include "oncelog/result.h"
 
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/log_gauges.h"
 #include "txn/log/maintenance/compactor.h"
@@ -19,10 +19,11 @@ namespace oncelog {
 
 /// May read the aborted transaction indexes, and returns their errors.
 Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
-                              const LogTail& tail, const DerivedFileWriter& derived_files,
+                              const LogWriter& writer, const DerivedFileWriter& derived_files,
                               const LogStateParts& parts);
 LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle,
-                      const SegmentSet& segments, const LogTail& tail, const Compactor& compactor);
+                      const SegmentSet& segments, const LogWriter& writer,
+                      const Compactor& compactor);
 
 /// For a tiered log.
 void measure_tiers(const ManifestCopy& copy, const SegmentSet& segments, bool uploads,

@@ -73,7 +73,7 @@ LogReloader::LogReloader(const LogContext& log, const Parts& parts, Install inst
       segments_(log.segments),
       damage_(log.damage),
       derived_files_(parts.derived_files),
-      tail_(parts.tail),
+      writer_(parts.writer),
       appender_(parts.appender),
       preparer_(parts.preparer),
       checkpoint_scheduler_(parts.checkpoint_scheduler),
@@ -86,17 +86,17 @@ Task<Status> LogReloader::pause() {
   for (;;) {
     ONCELOG_CO_TRY(lifecycle_.check_writable());
     lifecycle_.transition(LogPhase::kReloading);
-    tail_.start_sync();
+    writer_.start_sync();
     co_await tasks_.until_idle();
     ONCELOG_CO_TRY(lifecycle_.check_open());
-    if (!tail_.writer().failed()) co_return Status();
+    if (!writer_.segment_writer().failed()) co_return Status();
     ONCELOG_CO_TRY(co_await recover_in_place());
   }
 }
 
 bool LogReloader::keeps_batches(const TruncationTarget& target) const {
   return target.kind == TruncationTarget::Kind::kSuffix &&
-         target.offset >= tail_.ends().accepted_end();
+         target.offset >= writer_.ends().accepted_end();
 }
 
 Task<Status> LogReloader::truncate(TruncationTarget target, std::stop_token caller) {
@@ -125,7 +125,8 @@ Task<Status> LogReloader::truncate(TruncationTarget target, std::stop_token call
   }
   ONCELOG_CO_TRY(lifecycle_.check_open());
   if (!is_needed || !status.ok()) {
-    if (!tail_.writer().failed()) static_cast<void>(end_reload({}));  // no segment has changed
+    if (!writer_.segment_writer().failed())
+      static_cast<void>(end_reload({}));  // no segment has changed
     co_return status;
   }
   unfinished_truncation_ = std::make_shared<Truncation>(request_for(target));
@@ -135,7 +136,7 @@ Task<Status> LogReloader::truncate(TruncationTarget target, std::stop_token call
 /// A truncation at or past the log end removes only the epochs that have no batch.
 Task<Status> LogReloader::truncate_epochs() {
   LeaderEpochCache epochs = metadata_.epochs();
-  if (!epochs.truncate_from_end(tail_.ends().accepted_end()))
+  if (!epochs.truncate_from_end(writer_.ends().accepted_end()))
     co_return co_await completion(
         [&](const Done& done) { derived_files_.ensure_epochs_saved(done); });
   metadata_.set_epochs(epochs);
@@ -252,7 +253,7 @@ Task<Status> LogReloader::recover() {
 /// The files have every batch below `end`.
 RecoverOptions LogReloader::options_to_reload(Offset end) const {
   RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
-  options.known_open = tail_.producers().txns().open();
+  options.known_open = writer_.producers().txns().open();
   options.complete_end = end;
   return options;
 }
@@ -261,7 +262,7 @@ RecoverOptions LogReloader::options_to_reload(Offset end) const {
 Task<Status> LogReloader::recover_in_place() {
   // An interrupted truncation cannot be undone, because some files may already be truncated.
   if (unfinished_truncation_) co_return co_await complete_truncation();
-  const Offset end = tail_.retained_end();
+  const Offset end = writer_.retained_end();
   is_recovering_ = true;
   segments_.limit_reads(end);
   hide_segments_from(end);
@@ -293,7 +294,7 @@ Task<Status> LogReloader::move_to(LogDestination move, std::function<FinalFiles(
   ONCELOG_CO_TRY(co_await pause());
 
   const FinalFiles last = final_files();
-  const Offset log_end = tail_.ends().accepted_end();
+  const Offset log_end = writer_.ends().accepted_end();
   CheckpointedState at_source;
   at_source.recovery_point = derived_files_.recovery_point();
   at_source.log_start =
@@ -332,7 +333,7 @@ Task<Status> LogReloader::release_files() {
   // The cache may hold files and indexes of the segments that will be truncated.
   for (const std::shared_ptr<LogSegment>& segment : segments_.all())
     env_.cache->forget(*segment);
-  tail_.writer().release_files();
+  writer_.segment_writer().release_files();
   // Recovery reads the epoch file, and does not scan every batch.
   if (!derived_files_.epochs_status().ok()) {
     const Status saved =
@@ -405,7 +406,8 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
     const SidecarSegment& last = loaded->segments.back().summary;
     damage_.on_truncation(unfinished_truncation_->restarts() ? 0 : last.base_offset, last.size);
   } else {
-    loaded->producers.inherit_expiry([this](ProducerId id) { return tail_.producers().find(id); });
+    loaded->producers.inherit_expiry(
+        [this](ProducerId id) { return writer_.producers().find(id); });
   }
   const Status installed = install_(std::move(loaded).value());
   if (std::exchange(is_recovering_, false)) ++recoveries_;
@@ -455,7 +457,7 @@ Status LogReloader::end_reload(const Status& status) {
     unfinished_truncation_ = nullptr;
     confirm_move_ = nullptr;
     lifecycle_.transition(LogPhase::kOpen);
-    tail_.publish();
+    writer_.publish();
     appender_.resume();
     return {};
   }
@@ -469,17 +471,17 @@ Status LogReloader::end_reload(const Status& status) {
     retry_at_ns_ = env_.clock->monotonic_ns() + kReloadRetryNs;
   } else {
     lifecycle_.latch_failure();
-    tail_.polls().fail(lifecycle_.failure());
+    writer_.polls().fail(lifecycle_.failure());
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(lifecycle_.failure()));
   }
   return status;
 }
 
 void LogReloader::hide_segments_from(Offset offset) {
-  tail_.publish_generation();
+  writer_.publish_generation();
   segments_.publish_for_readers(
       list_below(offset, *segments_.list(), *env_.cache, metadata_.directory()));
-  tail_.publish_generation();
+  writer_.publish_generation();
   if (segments_.take_exposed_end() > offset) appender_.on_exposed_discarded();
 }
 

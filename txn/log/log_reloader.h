@@ -22,7 +22,7 @@
 #include "recovery/plan/recover.h"
 #include "txn/log/append/append_preparer.h"
 #include "txn/log/append/appender.h"
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/final_files.h"
 #include "txn/log/log_destination.h"
@@ -45,7 +45,7 @@ class LogReloader {
 
   struct Parts {
     DerivedFileWriter& derived_files;
-    LogTail& tail;
+    LogWriter& writer;
     Appender& appender;
     AppendPreparer& preparer;
     CheckpointScheduler& checkpoint_scheduler;
@@ -91,7 +91,7 @@ class LogReloader {
   SegmentSet& segments_;
   DamageMonitor& damage_;
   DerivedFileWriter& derived_files_;
-  LogTail& tail_;
+  LogWriter& writer_;
   Appender& appender_;
   AppendPreparer& preparer_;
   CheckpointScheduler& checkpoint_scheduler_;

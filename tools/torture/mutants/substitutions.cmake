@@ -252,7 +252,7 @@ plant(txn/log/append/appender.cc
         std::move(same), done,
         is_planted("marker-retried-for-ever") ? Reserve::Demand{Reserve::Use::kLog} : retry.demand);]])
 
-plant(txn/log/append/log_tail.cc
+plant(txn/log/append/log_writer.cc
   [[offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());]]
   [[if (is_planted("unacknowledged-shown")) offsets.acknowledged_end = offsets.written_end;
   offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());]])
@@ -342,7 +342,7 @@ plant(txn/log/maintenance/retention.cc
   [[if (is_planted("delete-unsaved")) {
     env_.data_dir->set_log_start(metadata_.name(), offset);
     segments_.set_local_start({offset});
-    tail_.publish();
+    writer_.publish();
     co_return offset;
   }
   ONCELOG_CO_TRY(co_await raise_log_start(offset));]])

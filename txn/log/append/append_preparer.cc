@@ -103,7 +103,7 @@ bool AppendPreparer::start_saving_epochs(Step& step) {
       std::all_of(op.input.batches.begin(), op.input.batches.end(), is_current))
     return false;
   // The append may still be rejected, so the entries of stored batches must stay in the file.
-  const Offset last = derived_files_.base_for(tail_.ends().accepted_end()) - 1;
+  const Offset last = derived_files_.base_for(writer_.ends().accepted_end()) - 1;
   const LeaderEpochCache epochs =
       appender_.epochs_after(op, log_.metadata.epochs().epoch_at(last).value_or(0));
   if (derived_files_.has_saved(epochs)) {
@@ -125,7 +125,7 @@ bool AppendPreparer::start_saving_epochs(Step& step) {
 
 bool AppendPreparer::start_saving_gaps(Step& step) {
   if (!saves_epochs_ || std::exchange(step.has_saved_gaps, true)) return false;
-  Offset next = tail_.ends().accepted_end();
+  Offset next = writer_.ends().accepted_end();
   Offset gaps_end = ends_in_gap() ? next : kNoOffset;
   if (step.op->options.origin == AppendOrigin::kReplica) {
     for (const ValidatedBatch& batch : step.op->input.batches) {

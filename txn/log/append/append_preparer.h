@@ -20,12 +20,12 @@ namespace oncelog {
 
 class AppendPreparer {
  public:
-  AppendPreparer(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+  AppendPreparer(const LogContext& log, DerivedFileWriter& derived_files, LogWriter& writer,
                  Appender& appender)
       : saves_epochs_(log.env.saves_epochs_first),
         log_(log),
         derived_files_(derived_files),
-        tail_(tail),
+        writer_(writer),
         appender_(appender) {}
 
   bool is_idle() const { return admission_ == nullptr; }
@@ -58,7 +58,7 @@ class AppendPreparer {
   /// After a truncation inside a batch.
   bool ends_in_gap() const {
     return saves_epochs_ &&
-           derived_files_.base_for(tail_.ends().accepted_end()) < tail_.ends().accepted_end();
+           derived_files_.base_for(writer_.ends().accepted_end()) < writer_.ends().accepted_end();
   }
   void advance();
   bool start_preparing(Step& step);
@@ -72,7 +72,7 @@ class AppendPreparer {
   bool is_file_ahead_ = false;  // the epoch file may list epochs that the log does not have
   const LogContext log_;
   DerivedFileWriter& derived_files_;
-  LogTail& tail_;
+  LogWriter& writer_;
   Appender& appender_;
   std::list<Step> steps_;
   std::int64_t queued_bytes_ = 0;  // there, and at the gate

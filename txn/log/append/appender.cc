@@ -99,7 +99,7 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 }  // namespace
 
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-                   LogTail& tail, SegmentRoller& roller, std::function<void()> on_early_write)
+                   LogWriter& writer, SegmentRoller& roller, std::function<void()> on_early_write)
     : is_internal_(is_internal_topic(log.metadata.name().topic)),
       env_(log.env),
       metadata_(log.metadata),
@@ -108,7 +108,7 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       segments_(log.segments),
       derived_files_(derived_files),
       sidecar_(sidecar),
-      tail_(tail),
+      writer_(writer),
       roller_(roller),
       last_append_ns_(env_.clock->monotonic_ns()),  // or the work of idle logs would delay a start
       gate_(log.gate),
@@ -129,7 +129,7 @@ void Appender::load(SegmentWriter::End end, ProducerState producers) {
   };
   auto writer = std::make_unique<SegmentWriter>(*this, *env_.pipeline, submit, run_in_background,
                                                 writer_options(), std::move(end));
-  tail_.load(std::move(writer), std::move(producers));
+  writer_.load(std::move(writer), std::move(producers));
   roller_.load();
 }
 
@@ -173,16 +173,16 @@ Status Appender::validate(AppendOp& op) const {
 
 void Appender::append(AppendOp& op) {
   if (!lifecycle_.is_writable_now()) return admit(op);
-  tail_.writer().prefetch();
+  writer_.segment_writer().prefetch();
   segments_.active_segment().prefetch();
-  const bool has_room =
-      tail_.writer().queued_bytes() == 0 && waiting_.empty() && !env_.data_dir->reserve().is_full();
+  const bool has_room = writer_.segment_writer().queued_bytes() == 0 && waiting_.empty() &&
+                        !env_.data_dir->reserve().is_full();
   has_room && !tasks_.is_linked() ? accept(op) : admit(op);
 }
 
 /// Of the appends that wait for their write; 0 if there are none.
 std::int64_t Appender::queue_memory_bytes() const {
-  const std::int64_t bytes = tail_.writer().queued_bytes();
+  const std::int64_t bytes = writer_.segment_writer().queued_bytes();
   return bytes == 0 ? 0 : bytes + static_cast<std::int64_t>(unwritten_data_) * kAppendOverheadBytes;
 }
 
@@ -210,7 +210,7 @@ Status Appender::check_room(const AppendOp& op, std::int64_t queued) const {
                                             std::to_string(metadata_.options().queue_bytes_max))
         .at(metadata_.directory());
   }
-  if (tasks_.is_linked() && (queued > 0 || !tail_.writer().quiet()) &&
+  if (tasks_.is_linked() && (queued > 0 || !writer_.segment_writer().quiet()) &&
       env_.shard->append_budget().is_half_used()) {
     return make_error(ErrorCode::kBusy,
                       "the append queue is full: logs on another file system may use half of "
@@ -244,7 +244,7 @@ void Appender::refuse(AppendOp& op, Error error) {
 
 /// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
 Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
-  const Offset log_end = tail_.ends().accepted_end();
+  const Offset log_end = writer_.ends().accepted_end();
   const LeaderEpoch current = metadata_.latest_epoch();
   const bool is_replica_append = op.options.origin == AppendOrigin::kReplica;
   if (!is_replica_append && leadership_.has_resigned()) return resigned_error();
@@ -295,13 +295,13 @@ void Appender::accept(AppendOp& op) {
   if (op.input.batches
           .empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
-    nothing.log_start = tail_.acks().log_start(segments_.local_start());
+    nothing.log_start = writer_.acks().log_start(segments_.local_start());
     op.complete(nothing);
     return;
   }
   op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
                                   op.options.durability == Durability::kDurable);
-  ProducerState& producers = tail_.producers();
+  ProducerState& producers = writer_.producers();
   refused_.drop_known(producers.producers());
   const BatchHeader& header = op.input.batches.front().header;
   if (op.input.batches.size() > 1) return check_and_store(op, *bytes);
@@ -316,7 +316,7 @@ void Appender::accept(AppendOp& op) {
 Status Appender::check_overtaking(const AppendOp& op) {
   const BatchHeader& header = op.input.batches.front().header;
   if (op.options.origin != AppendOrigin::kClient || !header.has_producer()) return {};
-  const bool is_known = tail_.producers().producers().find(header.producer_id) != nullptr;
+  const bool is_known = writer_.producers().producers().find(header.producer_id) != nullptr;
   return is_known ? Status() : refused_.check(header);
 }
 
@@ -325,7 +325,7 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   context.origin = op.options.origin;
   context.guard = op.options.guard;
   context.transaction_version = op.options.transaction_version;
-  Result<ProducerDecision> decision = tail_.producers().check(op.input.batches, context);
+  Result<ProducerDecision> decision = writer_.producers().check(op.input.batches, context);
   if (!decision.ok()) return refuse(op, std::move(decision).error());
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
     accept_duplicate(op, *duplicate);
@@ -335,12 +335,12 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   auto& update = std::get<ProducerUpdate>(*decision);
   for (const ProducerUpdate::Working& producer : update.producers)
     refused_.on_stored(producer.producer_id);
-  tail_.producers().consume_guards(op.input.batches);
+  writer_.producers().consume_guards(op.input.batches);
   store_accepted(op, bytes);
   update.append_ms = env_.clock->wall_ms();
   for (OngoingTxn& started : update.started)
     started.since_ms = update.append_ms;  // a producer's timestamps may be event times
-  for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
+  for (const ProducerState::Applied::Aborted& aborted : writer_.producers().apply(update).aborted) {
     // Added before the last stable offset advances, because readers load that offset first.
     roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,
                          aborted.last_stable_offset});
@@ -356,16 +356,17 @@ void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   if (metadata_.options().timestamp_type == TimestampType::kLogAppendTime) {
     op.result.log_append_time = duplicate.timestamp;
   }
-  if (op.durable && op.end > tail_.ends().durable_end()) tail_.writer().request_durable();
-  tail_.acks().add_duplicate(op);
-  tail_.publish();
-  tail_.writer().pump();
+  if (op.durable && op.end > writer_.ends().durable_end())
+    writer_.segment_writer().request_durable();
+  writer_.acks().add_duplicate(op);
+  writer_.publish();
+  writer_.segment_writer().pump();
 }
 
 LeaderEpochCache Appender::epochs_after(const AppendOp& op, LeaderEpoch epoch_min) const {
   LeaderEpochCache epochs = metadata_.epochs();
   if (op.options.origin != AppendOrigin::kReplica) return epochs;
-  const Offset end = tail_.ends().accepted_end();
+  const Offset end = writer_.ends().accepted_end();
   for (const ValidatedBatch& batch : op.input.batches) {
     const BatchHeader& header = batch.header;
     if (header.leader_epoch < epoch_min || header.base_offset < end) continue;
@@ -413,12 +414,12 @@ void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
     return;
   }
   leadership_.assign(epoch);
-  const Offset start = tail_.ends().accepted_end();
+  const Offset start = writer_.ends().accepted_end();
   // If an earlier append fails, the reload moves the start of the epoch.
   Done settle = [this, self = tasks_.keep_alive(), start,
                  done = std::move(done)](const Status& saved) {
     if (!saved.ok()) return done(saved);
-    tail_.when_settled(start, done);
+    writer_.when_settled(start, done);
   };
   LeaderEpochCache epochs = metadata_.epochs();
   if (!epochs.assign(epoch, start)) {
@@ -437,13 +438,13 @@ Error Appender::resigned_error() const {
 
 void Appender::stop_leading() {
   leadership_.resign();
-  tail_.polls().fail_leader_polls(resigned_error());
+  writer_.polls().fail_leader_polls(resigned_error());
 }
 
 void Appender::resign_leadership(const Done& done) {
   stop_leading();
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
-  tail_.when_settled(tail_.ends().accepted_end(), done);
+  writer_.when_settled(writer_.ends().accepted_end(), done);
 }
 
 /// Followers compare only epochs and offsets, so they would not notice other batches in their
@@ -462,14 +463,14 @@ void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
     return;
   }
   poll.needs_leadership = true;
-  tail_.when(std::move(poll));
+  writer_.when(std::move(poll));
 }
 
 void Appender::when_leading(LongPoll poll) {
   if (lifecycle_.check_open().ok() && leadership_.has_resigned())
     return poll.done(resigned_error());
   poll.needs_leadership = true;
-  tail_.when(std::move(poll));
+  writer_.when(std::move(poll));
 }
 
 void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
@@ -485,16 +486,16 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
     rest = rest.subspan(static_cast<std::size_t>(header.size_bytes()));
     if (roller_.place(header)) op.indexed.push_back(i);
     if (const ContentHash hash = op.input.batches[i].content_hash; hash != kNoContentHash)
-      tail_.producers().recent_batches().add(header, hash);
+      writer_.producers().recent_batches().add(header, hash);
   }
   const Offset first = op.input.batches.front().header.base_offset;
   op.end = op.input.batches.back().header.next_offset();
   op.result.first_offset = first;
   op.result.last_offset = op.end - 1;
   op.result.log_append_time = op.input.log_append_time;
-  const bool flush = op.end - tail_.ends().durable_end() >= metadata_.options().flush_messages;
+  const bool flush = op.end - writer_.ends().durable_end() >= metadata_.options().flush_messages;
   op.wants_commit = op.durable || flush;
-  tail_.writer().enqueue_write(op);
+  writer_.segment_writer().enqueue_write(op);
   if (op.options.origin != AppendOrigin::kCoordinator) ++unwritten_data_;
   env_.shard->metrics().count_append(bytes);
 }
@@ -530,7 +531,7 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done, Reser
 
 /// All these appends are in the active segment, which changes only when the writer rolls.
 void Appender::on_writes_done(bool staged) {
-  AppendList& appends = tail_.writer().appends();
+  AppendList& appends = writer_.segment_writer().appends();
   QueuedWrite* const first = appends.next_to_index();
   ONCELOG_ASSERT(first != nullptr);
   MetricsRecorder& metrics = env_.shard->metrics();
@@ -551,17 +552,17 @@ void Appender::on_writes_done(bool staged) {
   });
   sidecar_.on_written(segment.summary().size - bytes_before);
   if (is_timed) metrics.index.record(metrics.now_ns() - begin_ns);
-  tail_.on_readable(segment.summary().last_offset + 1, staged);
+  writer_.on_readable(segment.summary().last_offset + 1, staged);
 }
 
 void Appender::on_progress() {
-  if (!lifecycle_.is(LogPhase::kFailed) && !tail_.writer().failed()) {
-    tail_.update_high_watermark();
-    tail_.publish();
-    derived_files_.on_durable(tail_.ends().synced_end());
+  if (!lifecycle_.is(LogPhase::kFailed) && !writer_.segment_writer().failed()) {
+    writer_.update_high_watermark();
+    writer_.publish();
+    derived_files_.on_durable(writer_.ends().synced_end());
     if (has_waiting()) resume();
   }
-  const bool is_journaled = tail_.ends().file_end() < tail_.ends().staged_end();
+  const bool is_journaled = writer_.ends().file_end() < writer_.ends().staged_end();
   tasks_.check_idle(is_journaled ? last_append_ns_ + kJournalTickNs : kNextTick);
 }
 
@@ -608,16 +609,16 @@ void Appender::on_writer_failed(const Error& error) {
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
   }
   // A reload discards these batches, and forgets a producer that has no other.
-  for (QueuedWrite* next = tail_.writer().appends().oldest(); next != nullptr;
+  for (QueuedWrite* next = writer_.segment_writer().appends().oldest(); next != nullptr;
        next = next->next_write)
     note_refusal(op_of(*next), reason);
-  tail_.acks().fail(tail_.writer().appends(), reason);
+  writer_.acks().fail(writer_.segment_writer().appends(), reason);
   fail_waiting(reason);
   for (; !rolled.empty(); rolled.pop_front()) {
     if (rolled.front().done) rolled.front().done(reason);
   }
   if (!reloads) {
-    tail_.polls().fail(reason);
+    writer_.polls().fail(reason);
     gate_.dispatch();
   }
   tasks_.check_idle();  // the failure may have made the log idle
@@ -625,8 +626,9 @@ void Appender::on_writer_failed(const Error& error) {
 
 void Appender::stop(const Error& why) {
   const bool can_reload = lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading);
-  if (can_reload && tail_.writer().fail_after_frames(why)) return lifecycle_.start_reload();
-  tail_.writer().abandon(why);
+  if (can_reload && writer_.segment_writer().fail_after_frames(why))
+    return lifecycle_.start_reload();
+  writer_.segment_writer().abandon(why);
   on_writer_failed(why);
 }
 

@@ -22,7 +22,7 @@
 #include "storage/writer/segment_writer.h"
 #include "txn/log/append/append_op.h"
 #include "txn/log/append/leadership.h"
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/append/refused_sequences.h"
 #include "txn/log/append/segment_roller.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
@@ -39,12 +39,12 @@ namespace oncelog {
 class Appender final : public SegmentWriter::Owner {
  public:
   Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-           LogTail& tail, SegmentRoller& roller, std::function<void()> on_early_write);
+           LogWriter& writer, SegmentRoller& roller, std::function<void()> on_early_write);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
   void load(SegmentWriter::End end, ProducerState producers);
   /// Call when the log's options change, or the disk becomes full or has space again.
-  void update_writer_options() { tail_.writer().set_options(writer_options()); }
+  void update_writer_options() { writer_.segment_writer().set_options(writer_options()); }
 
   /// Checks the `bytes` of `op` under its `options`, and sets its `input`.
   Status validate(AppendOp& op) const;
@@ -86,7 +86,7 @@ class Appender final : public SegmentWriter::Owner {
   void on_writes_done(bool staged) override;
   void on_progress() override;
   void prefetch() const override {
-    prefetch_lines<5>(&tail_);
+    prefetch_lines<5>(&writer_);
     prefetch_lines<2>(&segments_);
     prefetch_lines<1>(&metadata_.options().durability);
     prefetch_lines<1>(&lifecycle_);
@@ -127,7 +127,7 @@ class Appender final : public SegmentWriter::Owner {
   const SegmentSet& segments_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
-  LogTail& tail_;
+  LogWriter& writer_;
   SegmentRoller& roller_;
 
   std::size_t unwritten_data_ = 0;  // accepted appends that are not a coordinator's

@@ -11,7 +11,7 @@
 namespace oncelog {
 
 SegmentRoller::SegmentRoller(const LogContext& log, DerivedFileWriter& derived_files,
-                             SidecarBuilder& sidecar, LogTail& tail)
+                             SidecarBuilder& sidecar, LogWriter& writer)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
@@ -19,7 +19,7 @@ SegmentRoller::SegmentRoller(const LogContext& log, DerivedFileWriter& derived_f
       segments_(log.segments),
       derived_files_(derived_files),
       sidecar_(sidecar),
-      tail_(tail),
+      writer_(writer),
       gate_(log.gate) {}
 
 void SegmentRoller::load() {
@@ -33,9 +33,9 @@ void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
     if (const Status open = lifecycle_.check_writable(); !open.ok()) return then(open.error());
     ONCELOG_ASSERT(lifecycle_.is_open());
     if (placer_.empty()) return then(placer_.base_offset());
-    start_segment(derived_files_.base_for(tail_.ends().accepted_end()), false);
+    start_segment(derived_files_.base_for(writer_.ends().accepted_end()), false);
     rolled_to_.back().done = then;
-    tail_.writer().pump();
+    writer_.segment_writer().pump();
   });
 }
 
@@ -47,7 +47,7 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   incoming.max_timestamp = op.input.max_timestamp;
   if (!placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) return;
   const Offset first = op.input.batches.front().header.base_offset;
-  Offset new_base = derived_files_.base_for(std::max(first, tail_.ends().accepted_end()));
+  Offset new_base = derived_files_.base_for(std::max(first, writer_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
   // Reuse an empty segment that has this base offset, because a roll would create the same file.
   const bool is_reusable = placer_.empty() && placer_.base_offset() == new_base;
@@ -58,7 +58,7 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
 /// recovery. Recovery takes an unlisted segment after a gap for a sign of lost batches, and one at
 /// or below the sidecar's end for the work of another writer.
 bool SegmentRoller::must_be_listed(Offset base) const {
-  const Offset data_end = derived_files_.base_for(tail_.ends().accepted_end());
+  const Offset data_end = derived_files_.base_for(writer_.ends().accepted_end());
   return base > data_end || base == sidecar_.end_offset();
 }
 
@@ -74,16 +74,18 @@ void SegmentRoller::start_segment(Offset base, bool may_defer) {
       std::make_unique<OffsetIndex>(base, metadata_.options().segment_index_bytes);
   rolled.indexes->time = std::make_unique<TimeIndex>(base, metadata_.options().segment_index_bytes);
   rolled.indexes->txn = std::make_unique<TxnIndex>(base);
-  tail_.producers().set_map_end(base);
+  writer_.producers().set_map_end(base);
   const bool listed = must_be_listed(base);
-  if (listed) rolled.sidecar_state = std::make_unique<CapturedProducers>(tail_.capture_producers());
+  if (listed)
+    rolled.sidecar_state = std::make_unique<CapturedProducers>(writer_.capture_producers());
   if (derived_files_.wants_snapshot(base)) {
-    rolled.snapshot = listed ? rolled.sidecar_state->table
-                             : std::make_shared<const ProducerCopy>(tail_.producers().producers());
+    rolled.snapshot = listed
+                          ? rolled.sidecar_state->table
+                          : std::make_shared<const ProducerCopy>(writer_.producers().producers());
     derived_files_.take_snapshot(base);
   }
   const RollMode unlisted = may_defer ? RollMode::kAny : RollMode::kNow;
-  tail_.writer().enqueue_roll(base, listed ? RollMode::kSynced : unlisted);
+  writer_.segment_writer().enqueue_roll(base, listed ? RollMode::kSynced : unlisted);
   if (listed) sidecar_.set_end_offset(base);
   placer_ = AppendPlacer(summary, *rolled.indexes, env_.clock->wall_ms());
   accept_indexes_ = rolled.indexes;
@@ -110,7 +112,7 @@ void SegmentRoller::on_roll_needed(Offset base) {
 /// earlier data is already synced.
 void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
   if (unfinished_) return finish_staged_roll(std::move(file));
-  if (!file.ok() || tail_.writer().failed() || !rolled_to_.front().sidecar_state) {
+  if (!file.ok() || writer_.segment_writer().failed() || !rolled_to_.front().sidecar_state) {
     enter_segment(std::move(file));
     return;
   }
@@ -131,14 +133,14 @@ void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
 }
 
 void SegmentRoller::enter_segment(Result<std::shared_ptr<File>> file) {
-  if (!file.ok() || tail_.writer().failed()) {
-    tail_.writer().roll_done(std::move(file));
+  if (!file.ok() || writer_.segment_writer().failed()) {
+    writer_.segment_writer().roll_done(std::move(file));
     return;
   }
   RolledSegment rolled = std::move(rolled_to_.front());
   rolled_to_.pop_front();
   std::shared_ptr<TailFile> tail = activate(rolled, *file);
-  tail_.writer().roll_done(std::move(file), std::move(tail));
+  writer_.segment_writer().roll_done(std::move(file), std::move(tail));
   if (rolled.done) rolled.done(rolled.segment->base_offset());
 }
 
@@ -151,12 +153,12 @@ std::shared_ptr<TailFile> SegmentRoller::on_roll_staged(Offset base) {
 }
 
 void SegmentRoller::finish_staged_roll(Result<std::shared_ptr<File>> file) {
-  if (file.ok() && !tail_.writer().failed()) {
+  if (file.ok() && !writer_.segment_writer().failed()) {
     const std::shared_ptr<LogSegment> old = std::exchange(unfinished_, nullptr);
     old->pin(nullptr, old->pinned_indexes());
     derived_files_.on_segment_created();
   }
-  tail_.writer().roll_done(std::move(file));
+  writer_.segment_writer().roll_done(std::move(file));
 }
 
 /// Seals the active segment and makes the new one active. `file` is null for a staged roll. Returns
@@ -178,7 +180,7 @@ std::shared_ptr<TailFile> SegmentRoller::activate(RolledSegment& rolled,
   if (file != nullptr) old->pin(nullptr, old->pinned_indexes());
 
   std::shared_ptr<TailFile> tail;
-  if (tail_.writer().journal() == nullptr) {
+  if (writer_.segment_writer().journal() == nullptr) {
     rolled.segment->pin(file, rolled.indexes);
   } else {
     tail = std::make_shared<TailFile>(rolled.segment->path(".log"), file);

@@ -22,7 +22,7 @@
 #include "storage/base/ring_queue.h"
 #include "txn/log/append/append_op.h"
 #include "txn/log/append/append_placer.h"
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/sidecar_builder.h"
 #include "txn/log/segment/segment_set.h"
@@ -47,7 +47,7 @@ class SegmentRoller {
   };
 
   SegmentRoller(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-                LogTail& tail);
+                LogWriter& writer);
 
   /// Continues in the active segment of a recovered log.
   void load();
@@ -85,7 +85,7 @@ class SegmentRoller {
   SegmentSet& segments_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
-  LogTail& tail_;
+  LogWriter& writer_;
 
   std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
   RingQueue<RolledSegment> rolled_to_;

@@ -67,7 +67,7 @@ std::int64_t unsaved_age_max_ns(const LogMetadata& log) {
 }  // namespace
 
 CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
-                                         SidecarBuilder& sidecar, LogTail& tail)
+                                         SidecarBuilder& sidecar, LogWriter& writer)
     : env_(log.env),
       metadata_(log.metadata),
       tasks_(log.tasks),
@@ -75,7 +75,7 @@ CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWrite
       segments_(log.segments),
       derived_files_(derived_files),
       sidecar_(sidecar),
-      tail_(tail) {}
+      writer_(writer) {}
 
 std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   const std::int64_t now_ns = env_.clock->monotonic_ns();
@@ -85,7 +85,7 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
 
 /// Returns the next deadline.
 std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t last_append_ns) {
-  const Watermarks& ends = tail_.ends();
+  const Watermarks& ends = writer_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
   if (ends.durable_end() == ends.accepted_end()) {
     unsynced_since_ns_.reset();
@@ -94,13 +94,13 @@ std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t l
     if (!unsynced_since_ns_) unsynced_since_ns_ = now - kTickMs * kMs;
     if (idle_ns >= kIdleNs || (now - *unsynced_since_ns_) / kMs >= metadata_.options().flush_ms) {
       unsynced_since_ns_ = now;
-      tail_.writer().request_durable();
-      tail_.writer().pump();
+      writer_.segment_writer().request_durable();
+      writer_.segment_writer().pump();
     }
   }
   if (idle_ns >= kTrimIdleNs) {
-    tail_.writer().request_trim();
-    tail_.writer().pump();
+    writer_.segment_writer().request_trim();
+    writer_.segment_writer().pump();
   }
   // Keep the recovery point below the log end. If the log rolls there, the recovery point must not
   // cover the sealed segment before its indexes are saved: Kafka would not notice a missing
@@ -135,7 +135,7 @@ std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
                                                          std::int64_t last_append_ns) {
   if (!has_unsaved_expiry()) {
     const bool has_appends = sidecar_.bytes_since_save() > 0 || sidecar_.spares_producers();
-    if (!has_appends || tail_.producers().producers().empty()) return kNoDeadline;
+    if (!has_appends || writer_.producers().producers().empty()) return kNoDeadline;
     if (!unsaved_since_ns_) unsaved_since_ns_ = last_append_ns;
     const std::int64_t due_ns = *unsaved_since_ns_ + unsaved_age_max_ns(metadata_);
     if (now_ns < due_ns) return due_ns;
@@ -149,8 +149,8 @@ std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
 /// Even the save of an idle log can meet an append, which counts as activity only once it is
 /// written.
 void CheckpointScheduler::save_sidecar(Done done) {
-  const Offset acknowledged_end = tail_.acknowledged_end();
-  if (acknowledged_end < tail_.ends().accepted_end())
+  const Offset acknowledged_end = writer_.acknowledged_end();
+  if (acknowledged_end < writer_.ends().accepted_end())
     return save_sparing_from(acknowledged_end, std::move(done));
   save(std::move(done), kUnlimited);
 }
@@ -159,7 +159,7 @@ void CheckpointScheduler::save_sidecar(Done done) {
 /// large, the periodic one does so, as if their appends were still unsaved.
 void CheckpointScheduler::save_sparing_from(Offset offset, Done done) {
   save(std::move(done), 0, offset);
-  if (!tail_.producers().producers().empty()) sidecar_.mark_sparing();
+  if (!writer_.producers().producers().empty()) sidecar_.mark_sparing();
 }
 
 /// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
@@ -209,12 +209,12 @@ void CheckpointScheduler::record_high_watermark() {
   // A durable log that ends below this checkpoint is reported as having lost records.
   Offset checkpointed = stored_high_watermark(segments_);
   if (metadata_.options().durability == Durability::kDurable)
-    checkpointed = std::min(checkpointed, tail_.ends().durable_end());
+    checkpointed = std::min(checkpointed, writer_.ends().durable_end());
   env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
 }
 
 std::int64_t CheckpointScheduler::estimate_save_bytes() const {
-  const ProducerState& state = tail_.producers();
+  const ProducerState& state = writer_.producers();
   const std::size_t entries = state.producers().size() + segments_.all().size();
   std::size_t bytes =
       entries * kSidecarEntryBytes + state.recent_batches().all().size() * sizeof(RecentBatch);
@@ -231,22 +231,22 @@ bool CheckpointScheduler::is_save_worthwhile(std::int64_t scan_bytes) const {
 CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   const std::int64_t unsaved = sidecar_.unsaved_bytes();
   if (unsaved == 0) return {};
-  const std::int64_t tail = std::min(unsaved, tail_.writer().unwritten_bytes());
+  const std::int64_t tail = std::min(unsaved, writer_.segment_writer().unwritten_bytes());
   const std::int64_t due = (running_saves_ > 0 ? sidecar_.bytes_since_save() : unsaved) - tail;
   return {unsaved - tail, tail, may_save() && is_save_worthwhile(due) ? due : 0};
 }
 
 void CheckpointScheduler::save(Done done, TimestampMs retries_from_ms, Offset retries_from) {
   const bool is_awaited = done != nullptr;
-  if (is_awaited) tail_.writer().request_sync();
+  if (is_awaited) writer_.segment_writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto checkpoint = std::make_shared<DerivedFileWriter::Checkpoint>();
-  checkpoint->producers = tail_.capture_producers();
+  checkpoint->producers = writer_.capture_producers();
   checkpoint->producers.retries_from_ms = retries_from_ms;
   checkpoint->producers.retries_from = retries_from;
   unsaved_since_ns_.reset();
-  const Offset end = tail_.ends().accepted_end();
+  const Offset end = writer_.ends().accepted_end();
   sidecar_.on_save_started(derived_files_.base_for(end));
   ++running_saves_;
   done = [this, bytes = sidecar_.started_bytes(), expiries = expiries_,
@@ -258,8 +258,9 @@ void CheckpointScheduler::save(Done done, TimestampMs retries_from_ms, Offset re
     }
     if (then) then(saved);
   };
-  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), checkpoint, end, is_awaited,
-                                  done = std::move(done)](const Status& written) mutable {
+  writer_.segment_writer().enqueue_barrier([this, self = tasks_.keep_alive(), checkpoint, end,
+                                            is_awaited,
+                                            done = std::move(done)](const Status& written) mutable {
     if (!written.ok()) {
       done(written);
       return;
@@ -268,21 +269,21 @@ void CheckpointScheduler::save(Done done, TimestampMs retries_from_ms, Offset re
     checkpoint->indexes = segments_.active()->pinned_indexes();
     // A sidecar never gets ahead of the segment files.
     if (!is_awaited) {
-      tail_.writer().request_sync_soon();
-    } else if (tail_.ends().file_end() < end) {
-      tail_.writer().request_sync();
+      writer_.segment_writer().request_sync_soon();
+    } else if (writer_.ends().file_end() < end) {
+      writer_.segment_writer().request_sync();
     }
-    tail_.acks().add_flush(end,
-                           [this, self, checkpoint, done = std::move(done)](const Status& durable) {
-                             if (!durable.ok()) {
-                               done(durable);
-                               return;
-                             }
-                             derived_files_.save_sidecar(std::move(*checkpoint), done);
-                           });
-    tail_.publish();
+    writer_.acks().add_flush(
+        end, [this, self, checkpoint, done = std::move(done)](const Status& durable) {
+          if (!durable.ok()) {
+            done(durable);
+            return;
+          }
+          derived_files_.save_sidecar(std::move(*checkpoint), done);
+        });
+    writer_.publish();
   });
-  tail_.writer().pump();
+  writer_.segment_writer().pump();
 }
 
 Status CheckpointScheduler::save_sidecar_at_open(const DerivedFileWriter::WriteChange& write) {
@@ -303,7 +304,7 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
   ONCELOG_ASSERT(out.indexes != nullptr);  // the active segment pins its indexes
   out.indexes->time->maybe_append(active->summary().largest_timestamp,
                                   active->summary().largest_timestamp_offset, true);
-  tail_.producers().set_map_end(out.end);
+  writer_.producers().set_map_end(out.end);
   if (derived_files_.wants_snapshot(out.end)) {
     out.needs_snapshot = true;
     derived_files_.take_snapshot(out.end);
@@ -311,7 +312,7 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
   }
   out.epochs = metadata_.epochs().encode();
   out.sidecar = sidecar_.build();
-  out.producers = tail_.capture_producers();
+  out.producers = writer_.capture_producers();
   out.has_unsaved_aborts = derived_files_.has_unsaved_aborts(active->summary());
   const Offset first = segments_.all().front()->base_offset();
   const std::optional<Offset> stored =
@@ -323,11 +324,11 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
 }
 
 DerivedFileWriter::Checkpoint CheckpointScheduler::make_checkpoint() const {
-  return {sidecar_.build(), tail_.capture_producers(), nullptr};
+  return {sidecar_.build(), writer_.capture_producers(), nullptr};
 }
 
 Sidecar CheckpointScheduler::make_sidecar() const {
-  return with_producers(sidecar_.build(), tail_.capture_producers());
+  return with_producers(sidecar_.build(), writer_.capture_producers());
 }
 
 }  // namespace oncelog

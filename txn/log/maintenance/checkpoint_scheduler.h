@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "index/sidecar.h"
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/final_files.h"
 #include "txn/log/checkpoint/sidecar_builder.h"
@@ -25,7 +25,7 @@ namespace oncelog {
 class CheckpointScheduler {
  public:
   CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
-                      SidecarBuilder& sidecar, LogTail& tail);
+                      SidecarBuilder& sidecar, LogWriter& writer);
 
   /// Starts the periodic work that is due, and returns the next deadline.
   /// REQUIRES: the log is open and writable.
@@ -87,7 +87,7 @@ class CheckpointScheduler {
   const SegmentSet& segments_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
-  LogTail& tail_;
+  LogWriter& writer_;
 
   std::optional<std::int64_t> unsynced_since_ns_;
   std::int64_t last_high_watermark_save_ns_ = 0;

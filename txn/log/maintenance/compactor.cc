@@ -39,7 +39,7 @@ Status check_compaction_options(const TopicPartition& name, const CompactionOpti
 
 }  // namespace
 
-Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogWriter& writer,
                      SegmentRoller& roller, CheckpointScheduler& checkpoint_scheduler,
                      SegmentSwapper& swapper)
     : env_(log.env),
@@ -51,7 +51,7 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
       damage_(log.damage),
       background_(log.background),
       derived_files_(derived_files),
-      tail_(tail),
+      writer_(writer),
       roller_(roller),
       checkpoint_scheduler_(checkpoint_scheduler),
       swapper_(swapper) {}
@@ -75,7 +75,7 @@ Cleanable Compactor::cleanable(bool drops_undecodable) const {
     segments.push_back({segment->base_offset(), segment->size(), segment->largest_timestamp(),
                         segment->summary().first_batch_timestamp});
   }
-  const OffsetSnapshot offsets = tail_.current_offsets();
+  const OffsetSnapshot offsets = writer_.current_offsets();
   CleaningLimits limits;
   limits.log_start = segments_.local_start().offset;
   limits.log_end = offsets.written_end;
@@ -171,7 +171,7 @@ Task<Status> Compactor::seal_first() {
   const Offset active_base = segments_.active()->base_offset();
   if (compactable_end() >= active_base) co_return Status();
   ONCELOG_CO_TRY(
-      co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kSegments); }));
+      co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kSegments); }));
   co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then); });
   const Offset sealed_end = std::min(active_base, segments_.active()->base_offset());
   if (lifecycle_.is_open() && derived_files_.advance_recovery_point(sealed_end))
@@ -190,12 +190,12 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
       task.producers.add_last_batch(producer.last_offset());
     }
   };
-  for (std::size_t bucket = 0; bucket < tail_.producers().producers().bucket_count(); ++bucket) {
-    tail_.producers().producers().visit_sample(bucket, add);
+  for (std::size_t bucket = 0; bucket < writer_.producers().producers().bucket_count(); ++bucket) {
+    writer_.producers().producers().visit_sample(bucket, add);
     co_await completion<Signal>([&](const auto& then) { env_.route->post(then); });
     ONCELOG_CO_TRY(check_compaction(run));
   }
-  if (followers_.empty() && tail_.producers().producers().bucket_count() <= 1) {
+  if (followers_.empty() && writer_.producers().producers().bucket_count() <= 1) {
     task.producers.sort();
   } else {
     const auto prepare = [&] {
@@ -349,7 +349,7 @@ Task<Result<CompactionResult>> Compactor::finish_pass(const Pass& run, const Sta
   if (!lifecycle_.is_open()) co_return result;
   std::ignore = co_await completion([&](const Done& done) {
     checkpoint_scheduler_.save_sidecar(done);
-    tail_.start_sync();
+    writer_.start_sync();
   });
   co_return result;
 }

@@ -25,7 +25,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/append/segment_roller.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/compaction/cleanable.h"
@@ -59,7 +59,7 @@ using CompactionDone = std::function<void(Result<CompactionResult>)>;
 
 class Compactor {
  public:
-  Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+  Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogWriter& writer,
             SegmentRoller& roller, CheckpointScheduler& checkpoint_scheduler,
             SegmentSwapper& swapper);
 
@@ -116,7 +116,7 @@ class Compactor {
   DamageMonitor& damage_;
   BackgroundTasks& background_;
   DerivedFileWriter& derived_files_;
-  LogTail& tail_;
+  LogWriter& writer_;
   SegmentRoller& roller_;
   CheckpointScheduler& checkpoint_scheduler_;
   SegmentSwapper& swapper_;

@@ -29,7 +29,7 @@ bool ProducerKeeper::loses_sidecar(Offset start) const {
   const StoredSidecar& stored = derived_files_.stored_sidecar();
   const Offset first = first_kept(start);
   return first > log_.segments.all().front()->base_offset() && stored.base_offset < first &&
-         (!tail_.producers().producers().empty() || stored.times_bytes > 0 ||
+         (!writer_.producers().producers().empty() || stored.times_bytes > 0 ||
           checkpoints_.has_unsaved_expiry());
 }
 
@@ -54,10 +54,10 @@ Task<Status> ProducerKeeper::before_deleting_segments(Offset start) {
 }
 
 bool ProducerKeeper::is_above_batches(Offset start) const {
-  const Offset end = tail_.ends().durable_end();
+  const Offset end = writer_.ends().durable_end();
   const Offset batches_end = derived_files_.base_for(end);
   return batches_end < std::min(start, end) && start > log_.segments.local_start().offset &&
-         !tail_.producers().producers().empty();
+         !writer_.producers().producers().empty();
 }
 
 /// The snapshot is not listed among the log's own, because a roll at the end of the batches must
@@ -66,12 +66,12 @@ Task<Status> ProducerKeeper::before_starting_above_batches(Offset start) {
   while (is_writing_)
     co_await completion<Signal>([&](const auto& then) { waiting_.emplace_back(then); });
   if (!log_.lifecycle.is_open() || !is_above_batches(start)) co_return Status();
-  if (derived_files_.base_for(tail_.ends().accepted_end()) >= start) {
+  if (derived_files_.base_for(writer_.ends().accepted_end()) >= start) {
     const Status flushed =
-        co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kDurable); });
+        co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kDurable); });
     co_return unless_disk_full(flushed);
   }
-  const ProducerCopy producers(tail_.producers().producers());
+  const ProducerCopy producers(writer_.producers().producers());
   is_writing_ = true;
   const Status saved = co_await log_.tasks.on_executor([&] {
     return replace_file(*log_.env.files, log_.metadata.directory(),

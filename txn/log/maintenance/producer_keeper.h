@@ -12,7 +12,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/maintenance/checkpoint_scheduler.h"
 #include "txn/log/state/log_context.h"
@@ -22,9 +22,9 @@ namespace oncelog {
 
 class ProducerKeeper {
  public:
-  ProducerKeeper(const LogContext& log, const DerivedFileWriter& derived_files, LogTail& tail,
+  ProducerKeeper(const LogContext& log, const DerivedFileWriter& derived_files, LogWriter& writer,
                  CheckpointScheduler& checkpoints)
-      : log_(log), derived_files_(derived_files), tail_(tail), checkpoints_(checkpoints) {}
+      : log_(log), derived_files_(derived_files), writer_(writer), checkpoints_(checkpoints) {}
 
   /// Call before the segments that end at or below `start` are deleted. After an error they must be
   /// kept.
@@ -42,7 +42,7 @@ class ProducerKeeper {
 
   const LogContext log_;
   const DerivedFileWriter& derived_files_;
-  LogTail& tail_;
+  LogWriter& writer_;
   CheckpointScheduler& checkpoints_;
   bool is_writing_ = false;  // a snapshot, which a concurrent deletion may want to write too
   std::vector<std::function<void()>> waiting_;

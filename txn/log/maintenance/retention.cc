@@ -75,8 +75,8 @@ std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& de
 
 /// An open transaction of the store's own coordinator may be prepared, so its records are kept. The
 /// producer id decides, because retention also runs before the coordinator is opened.
-Offset expirable_end(const SegmentSet& segments, const LogTail& tail) {
-  for (const OngoingTxn& txn : tail.producers().txns().open()) {
+Offset expirable_end(const SegmentSet& segments, const LogWriter& writer) {
+  for (const OngoingTxn& txn : writer.producers().txns().open()) {
     if (txn.producer_id >= kFirstLocalProducerId)
       return std::min(segments.high_watermark(),
                       std::max(txn.first_offset, segments.local_start().offset));
@@ -104,7 +104,7 @@ Status mark_segments_deleted(FileSystem& files, const std::string& directory,
 }  // namespace
 
 Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
-                     SidecarBuilder& sidecar, LogTail& tail, SegmentRoller& roller,
+                     SidecarBuilder& sidecar, LogWriter& writer, SegmentRoller& roller,
                      FileReaper& reaper, ManifestCopy& copy, CheckpointScheduler& checkpoints)
     : env_(log.env),
       metadata_(log.metadata),
@@ -115,11 +115,11 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       background_(log.background),
       derived_files_(derived_files),
       sidecar_(sidecar),
-      tail_(tail),
+      writer_(writer),
       roller_(roller),
       reaper_(reaper),
       copy_(copy),
-      producers_(log, derived_files, tail, checkpoints) {}
+      producers_(log, derived_files, writer, checkpoints) {}
 
 bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) const {
   if (age_max_ms < 0) return false;
@@ -161,7 +161,7 @@ Offset Retention::expired_end() const {
 
 /// Those of `expired_segments` that the log no longer needs.
 std::size_t Retention::unneeded_segments(Offset end) const {
-  return expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
+  return expired_segments(std::min({expirable_end(segments_, writer_), deletable_end(), end}));
 }
 
 std::size_t Retention::deletable_segments(Offset end) const {
@@ -238,7 +238,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
     const TimestampMs newest = is_timed ? segment.largest_timestamp : segment.upload_ms;
     return settings.age_ms >= 0 && now_ms - newest > settings.age_ms;
   };
-  const RetentionLimits limits{copy.start, expirable_end(segments_, tail_), settings.bytes};
+  const RetentionLimits limits{copy.start, expirable_end(segments_, writer_), settings.bytes};
   const std::size_t count = count_deletable(all, own_bytes(*local.back()), limits, has_expired);
   return count == 0 ? copy.start : all[count - 1].next_base;
 }
@@ -246,13 +246,13 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
 /// The active segment is rolled so that it can be deleted with all others, or uploaded.
 bool Retention::should_roll_expired(bool are_others_deletable) const {
   const LogSegment& active = *segments_.active();
-  if (active.size() == 0 || !tail_.writer().idle()) return false;
+  if (active.size() == 0 || !writer_.segment_writer().idle()) return false;
   const std::int64_t age_ms = copy_.local_limits().age_ms;
   if (copy_.is_tiered()) {
     const std::int64_t segment_ms = metadata_.options().segment_ms;
     return is_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
   }
-  return are_others_deletable && active.next_offset() <= expirable_end(segments_, tail_) &&
+  return are_others_deletable && active.next_offset() <= expirable_end(segments_, writer_) &&
          is_expired(active, age_ms);
 }
 
@@ -325,7 +325,7 @@ Task<Result<std::size_t>> Retention::apply_limits() {
 Task<Signal> Retention::until_sealed() {
   if (!derived_files_.has_seals()) co_return Signal();
   const Status flushed =
-      co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kSegments); });
+      co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kSegments); });
   if (flushed.ok())
     co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then); });
   co_return Signal();
@@ -398,7 +398,7 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
     if (deleted.empty()) break;  // finished, possibly by a concurrent pass
     admission->segments = {deleted.front()->base_offset(), deleted.back()->base_offset()};
     list->segments.erase(list->segments.begin(), list->segments.begin() + std::ssize(deleted));
-    tail_.publish_list(list);
+    writer_.publish_list(list);
     std::vector<std::string> renamed;
     const Status marked = co_await tasks_.on_executor([&] {
       return mark_segments_deleted(*env_.files, metadata_.directory(), deleted, renamed);
@@ -518,14 +518,14 @@ Task<Status> Retention::raise_log_start(Offset start) {
   if (start < segments_.local_start().offset || lifecycle_.is(LogPhase::kClosed))
     co_return Status();
   segments_.set_local_start({start});
-  tail_.producers().txns().on_log_start(start);
+  writer_.producers().txns().on_log_start(start);
   LeaderEpochCache epochs = metadata_.epochs();
   if (epochs.truncate_from_start(start)) {
     metadata_.set_epochs(epochs);
     derived_files_.save_epochs(epochs);
   }
   sidecar_.mark_stale();
-  tail_.publish();
+  writer_.publish();
   co_return Status();
 }
 

@@ -20,7 +20,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/append/segment_roller.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/sidecar_builder.h"
@@ -45,7 +45,7 @@ class Retention {
   using SegmentsDone = std::function<void(Result<std::size_t>)>;
 
   Retention(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-            LogTail& tail, SegmentRoller& roller, FileReaper& reaper, ManifestCopy& copy,
+            LogWriter& writer, SegmentRoller& roller, FileReaper& reaper, ManifestCopy& copy,
             CheckpointScheduler& checkpoints);
 
   /// Returns the number of deleted segments.
@@ -102,7 +102,7 @@ class Retention {
   BackgroundTasks& background_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
-  LogTail& tail_;
+  LogWriter& writer_;
   SegmentRoller& roller_;
   FileReaper& reaper_;
   ManifestCopy& copy_;

@@ -35,7 +35,7 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
       gate_(log.gate),
       derived_files_(parts.derived_files),
       sidecar_(parts.sidecar),
-      tail_(parts.tail),
+      writer_(parts.writer),
       appender_(parts.appender),
       checkpoint_scheduler_(parts.checkpoint_scheduler),
       reaper_(parts.reaper) {}
@@ -122,7 +122,7 @@ Task<Status> SegmentSwapper::swap_all(PendingSwaps pending) {
   const std::uint64_t reloads = reloads_;
   status = co_await completion([&](const Done& done) {
     checkpoint_scheduler_.save_sidecar(done);
-    tail_.start_sync();
+    writer_.start_sync();
   });
   if (reloads_ != reloads) co_return concurrent_change_error(metadata_.directory());
 
@@ -196,7 +196,7 @@ std::shared_ptr<LogSegment> SegmentSwapper::publish(const CleanedSegment& cleane
   *first = segment;
   list->segments.erase(first + 1, first + std::ssize(cleaned.sources));
   sidecar_.on_swap_visible();
-  tail_.publish_list(list);
+  writer_.publish_list(list);
   return segment;
 }
 

@@ -22,7 +22,7 @@
 #include "oncelog/types.h"
 
 #include "txn/log/append/appender.h"
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/sidecar_builder.h"
 #include "txn/log/compaction/group_writer.h"
@@ -54,7 +54,7 @@ class SegmentSwapper {
   struct Parts {
     DerivedFileWriter& derived_files;
     SidecarBuilder& sidecar;
-    LogTail& tail;
+    LogWriter& writer;
     Appender& appender;
     CheckpointScheduler& checkpoint_scheduler;
     FileReaper& reaper;
@@ -94,7 +94,7 @@ class SegmentSwapper {
   LogGate& gate_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
-  LogTail& tail_;
+  LogWriter& writer_;
   Appender& appender_;
   CheckpointScheduler& checkpoint_scheduler_;
   FileReaper& reaper_;

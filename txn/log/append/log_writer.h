@@ -1,5 +1,5 @@
-// The end of a log: its writer, the producer state at the accepted end, and the callers waiting for
-// it to advance.
+// The state that appends advance: the segment writer, the producer state at the accepted end, and
+// the callers that wait for an offset.
 //
 // INVARIANTS  I2 and I3; see Watermarks and ReadView.
 // THREADS  the shard's driver.
@@ -24,21 +24,22 @@
 
 namespace oncelog {
 
-class LogTail {
+class LogWriter {
  public:
-  explicit LogTail(const LogContext& log);
+  explicit LogWriter(const LogContext& log);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
-  void load(std::unique_ptr<SegmentWriter> writer, ProducerState producers);
+  void load(std::unique_ptr<SegmentWriter> segment_writer, ProducerState producers);
 
-  /// A reload replaces the writer, so do not keep the reference.
-  SegmentWriter& writer() { return *writer_; }
+  /// A reload replaces the segment writer, so do not keep the reference.
+  SegmentWriter& segment_writer() { return *segment_writer_; }
   ProducerState& producers() { return producers_; }
   const ProducerState& producers() const { return producers_; }
   AckQueue& acks() { return acks_; }
   LongPolls& polls() { return polls_; }
-  const Watermarks& ends() const { return writer_->watermarks(); }
-  /// Returns whether the writer is idle, and makes sure that it will be unless more is appended.
+  const Watermarks& ends() const { return segment_writer_->watermarks(); }
+  /// Returns whether the segment writer is idle, and makes sure that it will be unless more is
+  /// appended.
   bool drain();
 
   /// The end that a reload after a failed write keeps: everything that is acknowledged, visible to
@@ -52,7 +53,7 @@ class LogTail {
   void publish_generation();
   /// Publishes a list from which segments were removed.
   void publish_list(const std::shared_ptr<SegmentList>& list);
-  /// The batches below `end` are indexed, and are in a file or in the tail.
+  /// The batches below `end` are indexed, and are in a file or in the write buffer.
   void on_readable(Offset end, bool is_staged);
   /// Advances the high watermark as the visibility option allows, unless the embedder sets it.
   void update_high_watermark();
@@ -77,7 +78,7 @@ class LogTail {
   LogLifecycle& lifecycle_;
   SegmentSet& segments_;
 
-  std::unique_ptr<SegmentWriter> writer_;
+  std::unique_ptr<SegmentWriter> segment_writer_;
   Offset acknowledged_end_ = 0;  // as published; never above `retained_end`
   LongPolls polls_;
   AckQueue acks_{0};

@@ -1,5 +1,5 @@
 // Publishes a log's offsets, and serves flushes and long polls.
-#include "txn/log/append/log_tail.h"
+#include "txn/log/append/log_writer.h"
 
 #include <algorithm>
 #include <optional>
@@ -34,17 +34,17 @@ void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
 
 }  // namespace
 
-LogTail::LogTail(const LogContext& log)
+LogWriter::LogWriter(const LogContext& log)
     : metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       segments_(log.segments),
       polls_(log.env, log.tasks),
       gate_(log.gate) {}
 
-void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producers) {
-  ONCELOG_ASSERT(writer != nullptr && !segments_.all().empty());
-  const bool reloading = writer_ != nullptr;
-  writer_ = std::move(writer);
+void LogWriter::load(std::unique_ptr<SegmentWriter> segment_writer, ProducerState producers) {
+  ONCELOG_ASSERT(segment_writer != nullptr && !segments_.all().empty());
+  const bool reloading = segment_writer_ != nullptr;
+  segment_writer_ = std::move(segment_writer);
   if (reloading) {
     keep_cached_batches(producers_, producers);
     producers.inherit_guards(producers_);
@@ -61,13 +61,13 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
 
 /// A deferred append that was only staged when the journal failed is lost, which its caller
 /// detects.
-Offset LogTail::retained_end() const {
+Offset LogWriter::retained_end() const {
   const Offset acked_end =
-      std::min(acks_.due_end(writer_->appends(), ends()), ends().written_end());
+      std::min(acks_.due_end(segment_writer_->appends(), ends()), ends().written_end());
   return std::max({acked_end, acknowledged_end_, segments_.high_watermark(), ends().durable_end()});
 }
 
-OffsetSnapshot LogTail::current_offsets() const {
+OffsetSnapshot LogWriter::current_offsets() const {
   OffsetSnapshot offsets = segments_.offsets(ends(), producers_.txns());
   offsets.acknowledged_end = std::min(acknowledged_end_, offsets.written_end);
   offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());
@@ -76,12 +76,12 @@ OffsetSnapshot LogTail::current_offsets() const {
   return offsets;
 }
 
-void LogTail::publish_generation() {
+void LogWriter::publish_generation() {
   segments_.next_generation();
   publish();
 }
 
-std::int64_t LogTail::state_bytes() const {
+std::int64_t LogWriter::state_bytes() const {
   constexpr std::size_t kPerProducer = 256;
   constexpr std::size_t kPerSegment = 160;
   std::size_t bytes = producers_.producers().size() * kPerProducer +
@@ -95,29 +95,29 @@ std::int64_t LogTail::state_bytes() const {
   return static_cast<std::int64_t>(bytes);
 }
 
-bool LogTail::drain() {
-  writer_->want_frames();
-  return writer_->failed() ? writer_->quiet() : writer_->idle();
+bool LogWriter::drain() {
+  segment_writer_->want_frames();
+  return segment_writer_->failed() ? segment_writer_->quiet() : segment_writer_->idle();
 }
 
-void LogTail::start_sync() {
-  writer_->request_sync();
-  writer_->pump();
+void LogWriter::start_sync() {
+  segment_writer_->request_sync();
+  segment_writer_->pump();
 }
 
-void LogTail::publish() {
+void LogWriter::publish() {
   // A durable log also retains deferred appends, but a power loss would not.
   const bool is_durable = metadata_.options().durability == Durability::kDurable;
   acknowledged_end_ =
       std::max(acknowledged_end_, is_durable ? ends().durable_end() : retained_end());
   const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);
-  acks_.advance(writer_->appends(), ends(), offsets);
+  acks_.advance(segment_writer_->appends(), ends(), offsets);
   polls_.advance(offsets);
 }
 
 /// Nothing else is published until the frame is durable, which only followers would notice.
-void LogTail::on_readable(Offset end, bool is_staged) {
+void LogWriter::on_readable(Offset end, bool is_staged) {
   if (segments_.withholds_unsynced()) return;
   segments_.set_unsynced_end(end);
   if (!is_staged || !segments_.embedder_sets_high_watermark()) return;
@@ -127,13 +127,13 @@ void LogTail::on_readable(Offset end, bool is_staged) {
 }
 
 /// The generation advances before and after the change, so readers of the old list detect it.
-void LogTail::publish_list(const std::shared_ptr<SegmentList>& list) {
+void LogWriter::publish_list(const std::shared_ptr<SegmentList>& list) {
   publish_generation();
   segments_.replace(list);
   publish_generation();
 }
 
-void LogTail::update_high_watermark() {
+void LogWriter::update_high_watermark() {
   if (segments_.embedder_sets_high_watermark()) return;
   const Watermarks& watermarks = ends();
   const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
@@ -144,7 +144,7 @@ void LogTail::update_high_watermark() {
   producers_.txns().on_high_watermark(end);
 }
 
-Result<Offset> LogTail::set_high_watermark(Offset offset) {
+Result<Offset> LogWriter::set_high_watermark(Offset offset) {
   ONCELOG_TRY(lifecycle_.check_open());
   segments_.enable_embedder_high_watermark();
   // Never lowered, because readers may have seen the offsets below it.
@@ -155,22 +155,22 @@ Result<Offset> LogTail::set_high_watermark(Offset offset) {
   return segments_.high_watermark();
 }
 
-void LogTail::flush(Done done, FlushKind kind) {
+void LogWriter::flush(Done done, FlushKind kind) {
   gate_.pass(LogOperation::kFlush,
              [this, kind, then = std::move(done)] { start_flush(then, kind); });
 }
 
-void LogTail::start_flush(Done done, FlushKind kind) {
+void LogWriter::start_flush(Done done, FlushKind kind) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
   ONCELOG_ASSERT(lifecycle_.is_open());
   acks_.add_flush(ends().accepted_end(), std::move(done), kind);
-  writer_->request_durable();
-  if (kind == FlushKind::kSegments) writer_->request_sync();
+  segment_writer_->request_durable();
+  if (kind == FlushKind::kSegments) segment_writer_->request_sync();
   publish();
-  writer_->pump();
+  segment_writer_->pump();
 }
 
-void LogTail::when_settled(Offset end, const Done& done) {
+void LogWriter::when_settled(Offset end, const Done& done) {
   if (acknowledged_end_ >= std::min(end, ends().accepted_end())) return done({});
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
   // A failed flush has started a reload or taken the log offline.
@@ -180,7 +180,7 @@ void LogTail::when_settled(Offset end, const Done& done) {
   gate_.resume([this, on_flushed] { start_flush(on_flushed, FlushKind::kDurable); });
 }
 
-void LogTail::when(LongPoll poll) {
+void LogWriter::when(LongPoll poll) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) {
     poll.done(open.error());
     return;
@@ -189,7 +189,7 @@ void LogTail::when(LongPoll poll) {
   publish();
 }
 
-CapturedProducers LogTail::capture_producers() const {
+CapturedProducers LogWriter::capture_producers() const {
   CapturedProducers out;
   out.table = std::make_shared<const ProducerCopy>(producers_.producers());
   // Release 0.1.4 ignores a sidecar with hashes, and then takes a replica's offset gaps for
