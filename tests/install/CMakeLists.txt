@@ -1,5 +1,5 @@
 # The installed library and program, used from outside the project. packages.sh, debian.sh,
-# cargo_git.sh and fetch_content/check.sh are steps of .ci/run.
+# cargo_git.sh, conan.sh and fetch_content/check.sh are steps of .ci/run.
 if(NOT ONCELOG_INSTALL OR ONCELOG_SANITIZE OR CMAKE_CROSSCOMPILING)
   return()
 endif()
@@ -21,6 +21,13 @@ oncelog_add_install_test(TheExampleBrokerKeepsTransactionsExactUnderKills with_p
 set_tests_properties(Install.TheExampleBrokerKeepsTransactionsExactUnderKills PROPERTIES
   SKIP_RETURN_CODE 77)
 oncelog_add_install_test(ProgramsUseEveryNewCall with_prefix.sh dev ./calls/check.sh)
+oncelog_add_install_test(HeadersStateTheirStability with_prefix.sh dev,s3,sim ./headers.sh stability)
+oncelog_add_install_test(VersionMacrosMatchTheProject with_prefix.sh dev
+  ./headers.sh version ${PROJECT_VERSION})
+oncelog_add_install_test(AnOldStandardGetsOneClearError with_prefix.sh dev,s3,sim
+  ./headers.sh old_standard)
+oncelog_add_install_test(HeadersAcceptTheStandardsThatTheyDid with_prefix.sh dev
+  ./headers.sh accepted_standards)
 oncelog_add_install_test(AnOldCompilerIsRefused requirements.sh old_compiler)
 oncelog_add_install_test(BuildJobsFitTheMemoryLimit requirements.sh memory_limit)
 oncelog_add_install_test(ArgumentsOfTestKeepLongAndShortTestsApart scripts.sh test_selection)

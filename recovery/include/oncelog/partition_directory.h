@@ -5,6 +5,8 @@
 // `make_system_io()`. Later releases may add fields and enumerators at the end of these types.
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing.
+//
+// STABILITY  stable
 #pragma once
 
 #include <optional>

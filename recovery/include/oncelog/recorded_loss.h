@@ -12,6 +12,8 @@
 // with kNoOffset for both offsets, and `Store::open` reports it until it is accepted.
 //
 // THREADS  any thread. Calls block and take no lock.
+//
+// STABILITY  stable
 #pragma once
 
 #include <string>

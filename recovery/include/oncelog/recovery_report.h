@@ -1,4 +1,6 @@
 // The findings and actions of log recovery.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -2,6 +2,8 @@
 // snapshots and leader epoch checkpoint against the batches.
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing, so a broker may be running.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

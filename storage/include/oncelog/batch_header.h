@@ -1,6 +1,8 @@
 // The decoded header of a v2 record batch.
 //
 // FORMAT  61 big-endian bytes; see docs/internals/file-formats.md#record-batch.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,6 @@
 // An owning byte buffer that passes through the append path without being copied.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>
@@ -7,6 +9,8 @@
 #include <span>
 #include <utility>
 #include <vector>
+
+#include "oncelog/cxx20.h"
 
 namespace oncelog {
 

@@ -2,6 +2,8 @@
 // docs/reference/library.md#event-loops.
 //
 //   log->append(std::move(batch), {}, on_queue<Result<AppendResult>>(queue, done));
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,8 @@
 // Control records, such as transaction markers. They are never delivered to applications.
 //
 // FORMAT  the type is stored in the record's key; see docs/internals/file-formats.md#record-batch.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

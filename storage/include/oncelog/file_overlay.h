@@ -2,6 +2,8 @@
 // implementations of `File`, such as journal views and dry runs.
 //
 // THREADS  one thread while it is written; any thread once it is constant.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -6,6 +6,8 @@
 // - kDiskFull: ENOSPC, EDQUOT or EFBIG, except from a sync or `close`.
 // - kUnsupported: the file system lacks `allocate` or `start_writeback`.
 // - kIo: any other system error.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>
@@ -15,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "oncelog/cxx20.h"
 #include "oncelog/result.h"
 
 namespace oncelog {

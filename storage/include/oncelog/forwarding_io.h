@@ -1,4 +1,6 @@
 // Base classes for wrappers of the I/O interface that override only a few calls.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,8 @@
 // The I/O interface: files, asynchronous I/O, background work and time.
 //
 // `make_system_io` implements it with io_uring or POSIX calls, and oncelog/sim.h with a simulator.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

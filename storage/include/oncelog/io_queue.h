@@ -1,4 +1,6 @@
 // Asynchronous writes, syncs and reads of the I/O interface (oncelog/io.h).
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

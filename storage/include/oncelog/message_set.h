@@ -1,4 +1,6 @@
 // Conversion of legacy message sets (magic 0 and 1).
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,6 @@
 // The interface to a bucket, in which tiered logs keep their history.
+//
+// STABILITY  preview
 #pragma once
 
 #include <cstddef>

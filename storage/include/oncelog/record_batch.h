@@ -1,6 +1,8 @@
 // Record batches, format v2 (magic 2): a zero-copy view, record decoding and a builder.
 //
 // FORMAT  see docs/internals/file-formats.md#record-batch.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -2,6 +2,8 @@
 //
 // Invalid input and I/O failures return an Error. An internal bug fails an assertion, also in
 // release builds. The API throws nothing but std::bad_alloc.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,8 @@
 //   const auto begun = StallDetector::begin();
 //   run_one_iteration();
 //   if (const auto warning = detector.end(begun)) log(*warning);
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

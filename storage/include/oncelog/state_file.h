@@ -2,6 +2,8 @@
 //
 // FORMAT  docs/internals/file-formats.md#state-files
 // THREADS  any thread. Calls that take a `FileSystem` block. A file has one writer at a time.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

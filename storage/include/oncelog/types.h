@@ -1,12 +1,16 @@
 // Basic types: offsets, producer identifiers and policies.
 //
 // Names ending in `_end` are exclusive, and names beginning with `last_` are inclusive.
+//
+// STABILITY  stable
 #pragma once
 
 #include <compare>
 #include <cstdint>
 #include <string>
 #include <string_view>
+
+#include "oncelog/cxx20.h"
 
 namespace oncelog {
 
@@ -86,7 +90,7 @@ enum class Isolation : std::uint8_t {
   kAcknowledged,     ///< up to `LogOffsets::acknowledged_end`: for the fetches of followers
   /// Up to `LogOffsets::unsynced_end`, so that followers flush concurrently with their leader. A
   /// log that discards a batch that was fetched at this level resigns its leadership; see
-  /// docs/guides/building-a-broker.md#flushing-concurrently.
+  /// docs/guides/replication.md#flushing-concurrently.
   kUnsynced,
 };
 

@@ -1,4 +1,6 @@
 // Options and result of `Log::append`.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

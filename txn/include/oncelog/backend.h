@@ -1,6 +1,8 @@
 // The components that producers and consumers use, and one call that opens them.
 //
 //   auto backend = oncelog::Backend::open_at("data", {{"orders"}, {"invoices"}});
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>
@@ -76,7 +78,7 @@ struct Backend {
   /// and frees their space. A stored start counts up to the first committed record. Skips a
   /// partition in which a group has no valid offset, and warns of that once. It postpones
   /// small deletions, so call it after every commit; see
-  /// docs/reference/library.md#deleting-consumed-input.
+  /// docs/reference/clients.md#deleting-consumed-input.
   /// Errors:
   /// - kInvalidArgument: `groups` is empty, `store` or `offsets` is null, or the latter is
   /// replicated.

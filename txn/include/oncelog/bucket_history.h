@@ -6,6 +6,8 @@
 // So before that call makes a replica the leader, call `Log::resign_leadership` and
 // `Log::sync_remote`. If its history is then kChanged or kForked, and it does not await the bucket,
 // call `Log::assign_leader_epoch` instead.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

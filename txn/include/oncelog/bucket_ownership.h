@@ -1,6 +1,8 @@
 // Keeps a copy of a node from changing the bucket while the original runs.
 //
 // THREADS  any thread.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,6 @@
 // Options and result of `Log::compact`.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -4,6 +4,8 @@
 //   auto records = (*consumer)->poll(1000);
 //   for (const oncelog::ConsumedRecord& one : *records) use(*one.partition, one.record);
 //   (*consumer)->commit();
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>
@@ -39,7 +41,7 @@ struct ConsumerOptions {
   ///
   /// With a group, `open` stores provisional starts, which the first poll or wait replaces with the
   /// positions where reading begins. An empty poll stores advances past markers and aborted
-  /// records, unless a returned record is uncommitted. See docs/reference/library.md#positions.
+  /// records, unless a returned record is uncommitted. See docs/reference/clients.md#positions.
   bool fail_on_data_loss = false;
   std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
   /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
@@ -133,7 +135,7 @@ class Consumer {
   Result<GroupOffset> position_at(const TopicPartition& partition, Offset offset) const;
   /// Sets a partition's position. If the group has a stored start and no commit, a backward seek
   /// after the first poll also lowers that start, at most to where this consumer opened, and waits
-  /// for the write. See docs/reference/library.md#positions.
+  /// for the write. See docs/reference/clients.md#positions.
   /// Errors:
   /// - kNotFound: the partition is not assigned to this consumer.
   Status seek(const TopicPartition& partition, Offset offset);

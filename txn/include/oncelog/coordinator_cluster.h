@@ -3,12 +3,15 @@
 // The broker opens and replicates the logs of __transaction_state and __consumer_offsets like any
 // others, with Visibility::kEmbedder. It calls `load` for each partition that it comes to lead, and
 // `unload` when that leadership ends. See docs/reference/transactions.md#replication.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <string_view>
 
+#include "oncelog/cxx20.h"
 #include "oncelog/internal_partitions.h"
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"

@@ -1,4 +1,6 @@
 // Fetch requests, result pages and the reusable fetch buffer.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,6 @@
 // Consumer group state that a group coordinator persists across restarts.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,8 @@
 //
 //   ONCELOG_TRY_ASSIGN(const auto log, PartitionInspector::open(io->files(), "data/orders-0"));
 //   ONCELOG_TRY_ASSIGN(const LsoExplanation lso, log.explain_lso());
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,6 @@
 // Partition counts of the internal topics __consumer_offsets and __transaction_state.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,8 @@
 // __transaction_state and __consumer_offsets are supported. Field names follow Kafka's schemas.
 // Later releases may decode more topics, record types and fields.
 // THREADS  any thread.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

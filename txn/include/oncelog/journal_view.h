@@ -2,6 +2,8 @@
 //
 // Every call of the offline API does that by itself, for the partition that it reads. This header
 // is for programs that read many partitions, or that read segment files with their own code.
+//
+// STABILITY  stable
 #pragma once
 
 #include <map>

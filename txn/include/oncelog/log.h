@@ -1,4 +1,6 @@
 // The log of one partition, obtained from a Store.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 // Per-log options, modelled on Kafka's topic configuration; see
 // docs/reference/configuration.md#log-options. Most are stored with the log; see `stored_config`.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>
@@ -9,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "oncelog/cxx20.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -68,10 +71,10 @@ struct LogOptions {
   /// Declares that only this store has changed the log since it was last open. Opening then reports
   /// as corruption what Kafka could otherwise have done, such as a missing first segment.
   /// OnDamage::kCut cannot repair that, and fails. For replicas; see
-  /// docs/guides/building-a-broker.md#damaged-replicas.
+  /// docs/guides/replication.md#damaged-replicas.
   bool sole_writer = false;
   /// Keeps hashes of recent batches. A batch before the producer's last five is then a duplicate if
-  /// its records equal the original's; see docs/guides/building-a-broker.md#flushing-concurrently.
+  /// its records equal the original's; see docs/guides/replication.md#flushing-concurrently.
   bool duplicate_search = false;
 
   /// remote.storage.enable: upload sealed segments to `StoreOptions::remote`. retention.ms and

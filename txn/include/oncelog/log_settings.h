@@ -2,6 +2,8 @@
 // has defaults and a copy of its own; see docs/reference/configuration.md#stored-settings.
 //
 // THREADS  any thread. Calls that can fail block, unless they take a callback or only parse text.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

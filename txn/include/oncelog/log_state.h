@@ -1,4 +1,6 @@
 // A log's producers and transactions as plain values, for diagnostics and tools.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,6 @@
 // Counters and latency histograms of a store. No function in this header can fail.
+//
+// STABILITY  stable
 #pragma once
 
 #include <array>

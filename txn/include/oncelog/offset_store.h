@@ -3,6 +3,8 @@
 //   auto offsets = oncelog::OffsetStore::open(store);
 //   (*offsets)->commit("billing", {{.partition = {"orders", 0}, .offset = 42}});
 //   auto found = (*offsets)->offsets("billing");
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -16,6 +16,8 @@
 // of them, including the retention.
 //
 // The offline tools and the simulator have their own headers; see docs/reference/library.md.
+//
+// STABILITY  stable
 #pragma once
 
 // IWYU pragma: begin_exports
@@ -30,4 +32,5 @@
 #include "oncelog/response_error.h"
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
+#include "oncelog/version.h"
 // IWYU pragma: end_exports

@@ -1,4 +1,6 @@
 // Makes a consistent copy of a partition directory, even while another process appends to it.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

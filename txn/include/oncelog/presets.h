@@ -1,4 +1,6 @@
 // Options for common kinds of programs. Change any field of the result before passing it on.
+//
+// STABILITY  stable
 #pragma once
 
 #include <string>

@@ -4,6 +4,8 @@
 //   (*producer)->begin_with(*consumer);
 //   (*producer)->send_to("results", {.key = "k", .value = "v"});
 //   (*producer)->commit();  // the records and the consumer's positions, atomically
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

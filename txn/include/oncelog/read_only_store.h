@@ -5,6 +5,8 @@
 //   auto next = (*log)->read({.isolation = oncelog::Isolation::kReadCommitted}, print);
 //   (*log)->refresh();
 //   next = (*log)->read({.from = *next, .isolation = oncelog::Isolation::kReadCommitted}, print);
+//
+// STABILITY  stable
 #pragma once
 
 #include <map>

@@ -1,4 +1,6 @@
 // Tiered storage: options, manifests, and functions that work on a bucket without a Store.
+//
+// STABILITY  preview
 #pragma once
 
 #include <cstddef>

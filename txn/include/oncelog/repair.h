@@ -7,6 +7,8 @@
 //
 // A repair that is interrupted, also by a power loss, can be planned and applied again.
 // THREADS  any thread. Calls block.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,6 @@
 // The error codes of a broker's responses.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -2,6 +2,8 @@
 //
 // A scrub runs on the calling thread, and yields the CPU and the device to commits between reads.
 // It shares locks with appends, so slow it down with `on_read`, not with a lower thread priority.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

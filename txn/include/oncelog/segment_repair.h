@@ -19,6 +19,8 @@
 // Those may have been lost with their segment, so the replica must catch up before it leads.
 //
 // LIFETIME  the file system must outlive it. THREADS  one call at a time; calls block.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstddef>

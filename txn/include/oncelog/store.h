@@ -3,6 +3,8 @@
 //
 //   auto store = oncelog::Store::open(oncelog::broker_preset({"data"}));  // in presets.h
 //   auto log = (*store)->open_log({.topic = "orders", .partition = 0});
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>
@@ -21,6 +23,7 @@
 #include "oncelog/remote.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
+#include "oncelog/version.h"
 
 namespace oncelog {
 

@@ -4,6 +4,8 @@
 //   producer->begin_with(*consumer);
 //   (*counts)->put("apples", "3");
 //   producer->commit();
+//
+// STABILITY  stable
 #pragma once
 
 #include <functional>
@@ -21,7 +23,7 @@ class TableCore;
 
 /// A map of bytes in memory, whose changelog is a compacted topic of one partition. Its changes
 /// belong to its producer's transaction: they are visible at once, and an abort undoes them.
-/// Nothing else may change the topic while the table is open. See docs/reference/library.md#tables.
+/// Nothing else may change the topic while the table is open. See docs/reference/clients.md#tables.
 ///
 /// THREADS  a call counts as a call of the producer. The two can be destroyed in any order, and on
 /// different threads.

@@ -7,6 +7,8 @@
 //
 // In a cluster, the partition's leader performs step 3 itself: `Log::start_verification` on its own
 // log, `verify` (version 1) or `add_partitions` (version 2) on the coordinator, and `Log::append`.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -4,6 +4,8 @@
 // running, trust kHanging only for a transaction that was open both before and after the read.
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing.
+//
+// STABILITY  internal
 #pragma once
 
 #include <cstdint>

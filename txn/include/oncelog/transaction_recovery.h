@@ -4,6 +4,8 @@
 // never end such a transaction. `Backend::open` does, so only an offline tool needs this class.
 //
 // THREADS  one at a time. Calls block.
+//
+// STABILITY  internal
 #pragma once
 
 #include <functional>

@@ -1,4 +1,6 @@
 // The state of a transactional id in the transaction coordinator.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

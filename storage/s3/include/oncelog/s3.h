@@ -1,4 +1,6 @@
 // A client for Amazon S3 and compatible servers. It is the separate library oncelog::s3.
+//
+// STABILITY  preview
 #pragma once
 
 #include <memory>
@@ -36,7 +38,7 @@ struct ObjectStoreSettings {
 /// repeated up to four times after transient failures. If a repeated write finds its condition
 /// false, it fails with kRemoteUnavailable, because its first attempt may have succeeded. Writes
 /// fail if the server does not enforce their conditions and checksums, which the first one tests.
-/// docs/guides/tiered-storage.md#s3-client has the details.
+/// docs/reference/s3.md has the details.
 ///
 /// Errors:
 /// - kInvalidArgument: a setting, variable or file is malformed; the message begins with its name.

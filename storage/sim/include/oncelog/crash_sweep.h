@@ -2,6 +2,8 @@
 // docs/guides/crash-testing.md#the-simulator has an example.
 //
 // THREADS  one thread.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>
@@ -9,6 +11,7 @@
 #include <memory>
 #include <optional>
 
+#include "oncelog/cxx20.h"
 #include "oncelog/result.h"
 #include "oncelog/sim.h"
 

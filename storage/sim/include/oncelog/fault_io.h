@@ -4,6 +4,8 @@
 // A rule selects operations and has one effect. As in the real backends, EINTR, EAGAIN and short
 // transfers are retried internally up to a limit. Other errors reach the caller, and the remaining
 // effects are silent.
+//
+// STABILITY  stable
 #pragma once
 
 #include <atomic>

@@ -5,6 +5,8 @@
 // seed and not on real time, threads or addresses.
 //
 // THREADS  one thread.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,8 @@
 // A bucket in memory, whose requests fail as a test decides.
 //
 // THREADS  thread-safe. A run on one thread is deterministic.
+//
+// STABILITY  preview
 #pragma once
 
 #include <cstddef>

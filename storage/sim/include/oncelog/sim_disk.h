@@ -21,6 +21,8 @@
 // a block that a running process wrote until the next power loss.
 //
 // THREADS  one thread.
+//
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>
@@ -32,6 +34,7 @@
 #include <string_view>
 #include <vector>
 
+#include "oncelog/cxx20.h"
 #include "oncelog/result.h"
 
 namespace oncelog {
