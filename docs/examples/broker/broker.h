@@ -1,4 +1,4 @@
-// The log layer of a replicated broker. docs/guides/building-a-broker.md explains each function.
+// The log layer of a replicated broker. docs/guides/replication.md explains each function.
 //
 // THREADS  for each partition, one call at a time, except for the requests of clients. `produce`,
 // `write_marker` and `serve_fetch` respond through a callback. The other functions may block.

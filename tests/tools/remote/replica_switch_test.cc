@@ -1,4 +1,4 @@
-// The steps of docs/guides/building-a-broker.md#turning-tiering-off, on real files.
+// The steps of docs/guides/replication.md#turning-tiering-off, on real files.
 #include <memory>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// What the manual guarantees to a job that copies one topic: docs/reference/library.md#positions
+// What the manual guarantees to a job that copies one topic: docs/reference/clients.md#positions
 // and docs/reference/configuration.md#listed-settings. It uses nothing of the library.
 //
 // A position here is a lower bound: the real one may also be past markers and aborted records.

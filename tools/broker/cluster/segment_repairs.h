@@ -1,5 +1,5 @@
 // Repairs damaged replicas in place: checks each segment against its summary, and replaces those
-// that fail with the same batches from another replica. See docs/guides/cluster.md#repair-rules.
+// that fail with the same batches from another replica. See docs/reference/cluster.md#repair-rules.
 //
 // The replicas take turns, one segment at a time, so they share one rate and one connection, and a
 // large replica or one that must wait does not delay the others.

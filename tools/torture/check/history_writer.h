@@ -1,4 +1,4 @@
-// Writes the history of a run as JSON lines. docs/guides/crash-testing.md#histories describes the
+// Writes the history of a run as JSON lines. tests/README.md#histories describes the
 // format.
 #pragma once
 

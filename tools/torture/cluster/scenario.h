@@ -42,8 +42,8 @@ struct Scenario {
   std::int64_t pause_ms_max = 100;        ///< between a client's operations
   std::int64_t fault_phase_ms = 0;
   std::int64_t fault_interval_ms_max = 0;
-  bool damages_files =
-      false;  ///< the cluster then meets the conditions of docs/guides/cluster.md#damaged-replicas
+  bool damages_files = false;  ///< the cluster then meets the conditions of
+                               ///< docs/reference/cluster.md#damaged-replicas
   std::string description;
 };
 

@@ -1,4 +1,4 @@
-// The rules of docs/guides/cluster.md#damaged-replicas, on whole brokers in the simulator.
+// The rules of docs/reference/cluster.md#damaged-replicas, on whole brokers in the simulator.
 #include <algorithm>
 #include <cerrno>
 #include <memory>

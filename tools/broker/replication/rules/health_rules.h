@@ -1,5 +1,5 @@
 // The rules that keep a bad replica from harming the others; see
-// docs/guides/cluster.md#repair-rules. They do no I/O and read no clock.
+// docs/reference/cluster.md#repair-rules. They do no I/O and read no clock.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // What a broker knows about the contents of its own replica; see
-// docs/guides/cluster.md#repair-rules.
+// docs/reference/cluster.md#repair-rules.
 #pragma once
 
 #include <cstdint>
