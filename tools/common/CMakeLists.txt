@@ -1,4 +1,4 @@
-# JSON values, child processes and threads, for all parts of the program.
+# JSON values, child processes, signals and threads, for all parts of the program.
 find_package(nlohmann_json REQUIRED)
 
 add_library(oncelog_json STATIC
@@ -12,6 +12,7 @@ set_source_files_properties(json.cc PROPERTIES
 
 add_library(oncelog_process STATIC
   child_process.cc
+  interrupt.cc
   process/channel.cc
   process/child.cc
   process/pass_descriptor.cc

@@ -12,6 +12,18 @@ namespace {
 
 std::atomic<int> recorded_interrupt{0};
 
+void record_interrupt(int number) {
+  recorded_interrupt = number;
+}
+
+void replace_stop_actions(void (*handler)(int)) {
+  struct sigaction action {};
+  action.sa_handler = handler;
+  ::sigemptyset(&action.sa_mask);
+  ::sigaction(SIGINT, &action, nullptr);
+  ::sigaction(SIGTERM, &action, nullptr);
+}
+
 }  // namespace
 
 sigset_t interrupt_signal_set() {
@@ -34,7 +46,15 @@ void handle_interrupts(void (*handler)(int)) {
 }
 
 void defer_interrupts() {
-  handle_interrupts([](int number) { recorded_interrupt = number; });
+  handle_interrupts(record_interrupt);
+}
+
+void stop_on_signals() {
+  replace_stop_actions(record_interrupt);
+}
+
+void end_on_signals() {
+  replace_stop_actions(SIG_DFL);
 }
 
 int pending_interrupt() {

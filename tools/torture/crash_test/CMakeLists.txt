@@ -15,9 +15,9 @@ add_library(oncelog_block_recorder STATIC
   ../disk/protocol.cc
   ../disk/recorder.cc
   ../disk/sparse_disk.cc
-  ../disk/stop.cc
   ../disk/test_bed.cc)
-target_link_libraries(oncelog_block_recorder PUBLIC oncelog_disk PRIVATE oncelog_build_flags)
+target_link_libraries(oncelog_block_recorder PUBLIC oncelog_disk oncelog_process
+  PRIVATE oncelog_build_flags)
 if(oncelog_fuse_FOUND)
   target_sources(oncelog_block_recorder PRIVATE ../disk/fuse_server.cc)
   target_link_libraries(oncelog_block_recorder PRIVATE PkgConfig::oncelog_fuse)

@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "tools/common/child_process.h"
+#include "tools/common/interrupt.h"
 #include "tools/torture/crash_test/trace/directory.h"
-#include "tools/torture/disk/stop.h"
 
 namespace oncelog::crash_test {
 
@@ -60,7 +60,7 @@ void CheckPool::wait_for_idle_workers(std::ptrdiff_t count) {
 }
 
 void CheckPool::collect(Worker& worker) {
-  if (torture::disk::stop_wanted()) ::kill(worker.process, SIGTERM);
+  if (tools::stop_wanted()) ::kill(worker.process, SIGTERM);
   int status = -1;
   if (::waitpid(worker.process, &status, WNOHANG) == 0) return;
   worker.process = 0;

@@ -11,12 +11,12 @@
 #include <utility>
 
 #include "storage/io/os_error.h"
+#include "tools/common/interrupt.h"
 #include "tools/common/text.h"
 #include "tools/torture/crash_test/check_probe.h"
 #include "tools/torture/crash_test/methods.h"
 #include "tools/torture/crash_test/trace/directory.h"
 #include "tools/torture/disk/folder.h"
-#include "tools/torture/disk/stop.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -83,14 +83,14 @@ const CheckFailure* TestResult::failure() const {
 
 Result<TestResult> run_crash_test(const TestOptions& options) {
   ONCELOG_TRY_ASSIGN(const std::string home, make_home(options.keep));
-  torture::disk::stop_on_signals();
+  tools::stop_on_signals();
   Session session(options, home);
   TestResult& result = session.result();
   result.method = options.method;
   const Status status = run_method(session);
-  if (status.ok() && !torture::disk::stop_wanted()) add_gaps_of_commands(session);
+  if (status.ok() && !tools::stop_wanted()) add_gaps_of_commands(session);
   result.seconds = session.elapsed();
-  result.interrupted = torture::disk::stop_wanted();
+  result.interrupted = tools::stop_wanted();
   const bool keeps = std::ranges::count(result.failures, home, &CheckFailure::kept) > 0;
   for (const std::string& directory :
        {session.probe_states().directory(), keeps ? home + "/work" : home}) {

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "storage/io/os_error.h"
+#include "tools/common/interrupt.h"
 #include "tools/common/shell_word.h"
 #include "tools/common/text.h"
 #include "tools/torture/crash_test/trace/directory.h"
 #include "tools/torture/crash_test/trace/owner_access.h"
 #include "tools/torture/disk/folder.h"
-#include "tools/torture/disk/stop.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -112,7 +112,7 @@ bool Session::has_failed() const {
 }
 
 bool Session::must_stop() const {
-  return has_failed() || torture::disk::stop_wanted() || result_.states >= options_.states;
+  return has_failed() || tools::stop_wanted() || result_.states >= options_.states;
 }
 
 bool Session::is_over() const {
@@ -151,7 +151,7 @@ void Session::note_workload(std::string_view output, bool was_stopped) {
   if (first_workload_) return;
   first_workload_ = FirstWorkload{was_stopped};
   probe_states_.save_end(work_, complete_lines(output));
-  if (was_stopped && options_.workload_ms && !torture::disk::stop_wanted())
+  if (was_stopped && options_.workload_ms && !tools::stop_wanted())
     warn("the workload was stopped before its end; raise --workload-seconds to test more");
 }
 
@@ -171,7 +171,7 @@ Result<Verdict> Session::check_in(const std::string& directory, std::size_t job,
     was_full = was_full || is_disk_full(directory);
     return expired();
   });
-  if (torture::disk::stop_wanted()) return interrupt_error();
+  if (tools::stop_wanted()) return interrupt_error();
   if (exit_code == 0) return Verdict();
   std::string output = out.tail(OutputFile::kShownBytes);
   // A failed fallocate leaves the space free. After an injected fault, the message may be an old

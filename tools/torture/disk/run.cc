@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "tools/common/interrupt.h"
 #include "tools/torture/disk/devices.h"
-#include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/worker.h"
 #include "tools/torture/harness/processes.h"
 #include "tools/torture/harness/seed_sequence.h"
@@ -38,7 +38,7 @@ class Run {
     }
     listen();
     result_.seconds = stopwatch_.seconds();
-    result_.interrupted = stop_wanted();
+    result_.interrupted = tools::stop_wanted();
     return std::move(result_);
   }
 
@@ -79,7 +79,7 @@ class Run {
       workers_.poll<Report>(
           [this](std::size_t number, const Report& report) { on_report(states_[number], report); },
           [this](std::size_t number, ExitStatus status) { on_exit(number, status); });
-      if (stop_wanted()) ask_to_stop();
+      if (tools::stop_wanted()) ask_to_stop();
       for (std::size_t number = 0; number < states_.size(); ++number)
         end_if_stuck(number);
       if (options_.progress && stopwatch_.is_progress_due())
@@ -102,7 +102,7 @@ class Run {
 
   void on_exit(std::size_t number, ExitStatus status) {
     const Worker& worker = states_[number];
-    if (status.signal == 0 || stop_wanted()) return;
+    if (status.signal == 0 || tools::stop_wanted()) return;
     ++result_.of(worker.kind).violations;
     const std::string what = worker.stuck ? "the checker process stopped responding"
                                           : "the checker process " + status.describe();
@@ -148,7 +148,7 @@ Counts RunResult::total() const {
 }
 
 Result<RunResult> run_workers(const RunOptions& options) {
-  stop_on_signals();
+  tools::stop_on_signals();
   return Run(options).run();
 }
 

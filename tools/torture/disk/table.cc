@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/torture/disk/stop.h"
+#include "tools/common/interrupt.h"
 #include "tools/torture/disk/table_cases.h"
 
 namespace oncelog::torture::disk {
@@ -61,7 +61,7 @@ Result<TableCell> measure(TestBed& bed, FileSystemKind kind, const TableCase& wh
   }
   std::map<std::string, int> outcomes;
   for (const PowerLoss& loss : cuts_at(outline.entries.size())) {
-    if (stop_wanted()) break;
+    if (tools::stop_wanted()) break;
     Result<Mounted> state = bed.mount_unrecorded(kind, loss);
     if (!state.ok()) {
       ++outcomes["does not mount"];
@@ -80,7 +80,7 @@ Status measure_table(TestBed& bed, FileSystemKind kind,
                      const std::function<void(const TableCell&)>& sink) {
   std::uint32_t number = 0;
   for (const TableCase& what : table_cases()) {
-    if (stop_wanted()) return {};
+    if (tools::stop_wanted()) return {};
     ONCELOG_TRY_ASSIGN(TableCell cell, measure(bed, kind, what));
     cell.number = number++;
     sink(cell);

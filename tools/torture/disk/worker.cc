@@ -12,9 +12,9 @@
 #include <sstream>
 #include <utility>
 
+#include "tools/common/interrupt.h"
 #include "tools/torture/disk/crash_checker.h"
 #include "tools/torture/disk/failure_history.h"
-#include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/workload_settings.h"
 #include "tools/torture/disk/writer.h"
 #include "tools/torture/harness/seed_sequence.h"
@@ -51,7 +51,7 @@ class Worker {
       seed_ = *seed;
       saved_.clear();
       ONCELOG_TRY(run_round());
-      if (stop_wanted() || Clock::now() >= deadline_) break;
+      if (tools::stop_wanted() || Clock::now() >= deadline_) break;
     }
     return {};
   }
@@ -79,7 +79,7 @@ class Worker {
       ONCELOG_TRY(bed_->control().record());
       const Status written = run_writer(bed_->disks(), live.directory(), seed_);
       ONCELOG_TRY(bed_->control().stop());
-      if (stop_wanted()) return live.unmount();
+      if (tools::stop_wanted()) return live.unmount();
       if (!written.ok()) fail("crashed", written.error().message);
       ONCELOG_TRY(live.unmount());
     }
@@ -114,7 +114,7 @@ class Worker {
     // Writing may have used all the time, but a round must not pass without checking any state.
     std::size_t examined = 0;
     const auto is_enough = [&] {
-      return stop_wanted() || (examined >= kStatesMin && Clock::now() >= end);
+      return tools::stop_wanted() || (examined >= kStatesMin && Clock::now() >= end);
     };
     while (!is_enough()) {
       std::vector<PowerLoss> losses;
@@ -225,10 +225,10 @@ class Worker {
 
 int run_worker(const RunOptions& options, const WorkerOptions& share, const Channel& parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  stop_on_signals();
+  tools::stop_on_signals();
   Worker worker(options, share, parent);
   const Status status = worker.run();
-  if (status.ok() || stop_wanted()) return 0;
+  if (status.ok() || tools::stop_wanted()) return 0;
   worker.problem(status.error());
   return 0;
 }

@@ -19,7 +19,7 @@
 #include "storage/io/unique_fd.h"
 #include "storage/sim/random.h"
 #include "tools/common/child_process.h"
-#include "tools/torture/disk/stop.h"
+#include "tools/common/interrupt.h"
 #include "tools/torture/disk/txn_rounds.h"
 #include "tools/torture/disk/workload_settings.h"
 #include "tools/torture/harness/processes.h"
@@ -113,7 +113,7 @@ Status write_all(const std::string& directory, std::uint64_t seed, MarkSink& sin
 
 [[noreturn]] void run_writer_process(DiskClient marks, const std::string& directory,
                                      std::uint64_t seed) {
-  end_on_signals();
+  tools::end_on_signals();
   MarkSink sink(std::move(marks));
   if (has_transactions(seed)) {
     write_txns(directory, seed, sink);
@@ -146,7 +146,7 @@ Status run_writer(Disks& disks, const std::string& directory, std::uint64_t seed
   int status = 0;
   while (::waitpid(child, &status, 0) < 0) {
     if (errno != EINTR) return os_error(errno, "cannot wait for a process", {});
-    if (stop_wanted()) ::kill(child, SIGKILL);
+    if (tools::stop_wanted()) ::kill(child, SIGKILL);
   }
   const ExitStatus exit = ExitStatus::from_waitpid(status);
   if (exit.ok()) return {};

@@ -17,9 +17,9 @@
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
 #include "storage/sim/random.h"
+#include "tools/common/interrupt.h"
 #include "tools/torture/check/history_writer.h"
 #include "tools/torture/disk/devices.h"
-#include "tools/torture/disk/stop.h"
 #include "tools/torture/full/ballast.h"
 #include "tools/torture/full/shared_state.h"
 #include "tools/torture/full/writer_process.h"
@@ -276,7 +276,7 @@ std::optional<std::string> why_unavailable_here() {
 }
 
 Result<Tally> run_rounds(const Options& options) {
-  disk::stop_on_signals();
+  tools::stop_on_signals();
   ONCELOG_TRY_ASSIGN(const disk::ScratchDirectory scratch, disk::ScratchDirectory::make());
   ONCELOG_TRY_ASSIGN(const SmallDisk disk, SmallDisk::make(scratch.path()));
   ONCELOG_TRY_ASSIGN(SharedMapping shared, SharedMapping::make());
@@ -292,7 +292,7 @@ Result<Tally> run_rounds(const Options& options) {
   while (const std::optional<std::uint64_t> seed = seeds.next()) {
     Tally completed = timed_tally(rounds);
     Result<bool> outcome = rounds.run(*seed);
-    if (disk::stop_wanted()) {  // the signal may have disturbed this round
+    if (tools::stop_wanted()) {  // the signal may have disturbed this round
       completed.checks = rounds.finish();
       return completed;
     }

@@ -18,7 +18,7 @@
 
 #include "storage/io/os_error.h"
 #include "tools/common/child_process.h"
-#include "tools/torture/disk/stop.h"
+#include "tools/common/interrupt.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -130,7 +130,7 @@ ShellJob::~ShellJob() {
 }
 
 bool ShellJob::must_end(const Deadline& deadline) const {
-  return deadline() || torture::disk::stop_wanted() ||
+  return deadline() || tools::stop_wanted() ||
          std::max(out_.size(), errors_.size()) >= OutputFile::kBytesMax;
 }
 
