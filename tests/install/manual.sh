@@ -28,6 +28,8 @@ check_command() {
 }
 
 check_command
+# The commands are in groups, and no empty line ends the list before the last group.
+"$prefix/bin/oncelog" --help | sed -n '/^Subcommands:/,/^$/p' | grep -x 'Test and measure:' >/dev/null
 completions serve --durability w | diff - <(echo written)
 completions serve --durability = w | diff - <(echo written)
 completions serve --durability = | diff - <(printf 'durable\nwritten\n')

@@ -32,6 +32,7 @@ struct Command::Impl {
 struct Cli::Impl {
   CLI::App app{"Reads, writes, checks and explains Apache Kafka partition log directories."};
   std::vector<std::shared_ptr<Command::Impl>> commands;
+  std::string heading;                             // of the next command; empty: the first heading
   std::map<std::string, std::string> unavailable;  // error messages by command
 };
 
@@ -336,8 +337,13 @@ Command Cli::add(std::string_view name, std::string_view help, std::string_view 
   auto command = std::make_shared<Command::Impl>();
   command->app = impl_->app.add_subcommand(std::string(name), std::string(help));
   command->app->footer("Example: " + std::string(example));
+  if (!impl_->heading.empty()) command->app->group(impl_->heading);
   impl_->commands.push_back(command);
   return Command(command);
+}
+
+void Cli::heading(std::string_view text) {
+  impl_->heading = text;
 }
 
 Command Cli::add_hidden(std::string_view name) {

@@ -79,6 +79,8 @@ class Cli {
 
   /// The first line of `help` is the summary in the list of commands. `example` is shown last.
   Command add(std::string_view name, std::string_view help, std::string_view example);
+  /// The help lists the commands that are added from now on under this heading.
+  void heading(std::string_view text);
   /// A command that is not listed: one process of this program talking to another.
   Command add_hidden(std::string_view name);
   /// A command that this build lacks. It is not listed, and fails with `message`.
