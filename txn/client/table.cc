@@ -23,6 +23,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
         log_(std::move(log)) {}
 
   Status open() {
+    ONCELOG_ASSERT(claim_ == nullptr);
     ONCELOG_TRY_ASSIGN(claim_, TableClaim::acquire(producer_.session(), log_, weak_from_this()));
     ONCELOG_TRY(restore());
     // A short run may exit before a compaction in the background has finished.
@@ -102,6 +103,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
   /// After an exception, the entries may no longer match the log.
   template <class Work>
   void modify(const Work& work) {
+    ONCELOG_ASSERT(!is_changing_);
     is_changing_ = true;
     try {
       work();
@@ -117,12 +119,15 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
     if (!log_->is_closed() && claim_->belongs_to(producer_.session()))
       return producer_.check_outcome_known();
     claim_->revoke();
-    return claim_->check();
+    Status revoked = claim_->check();
+    ONCELOG_ASSERT(!revoked.ok());  // or the caller would use `producer_`
+    return revoked;
   }
 
   /// A concurrent compaction can remove a tombstone after the key's old value was read, so the
   /// restore starts over if the segments have changed.
   Status restore() {
+    ONCELOG_ASSERT(claim_ != nullptr && version_ == 0 && scans_ == 0);
     LogShrinker& shrinker = log_->shrinker();
     while (true) {
       const auto segments = log_->view().segments();

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/shard/shard_calls.h"
 
 namespace oncelog {
@@ -10,6 +11,7 @@ namespace oncelog {
 Result<std::shared_ptr<TableClaim>> TableClaim::acquire(const ProducerSession& session,
                                                         const std::shared_ptr<LogCore>& log,
                                                         std::weak_ptr<TransactionalState> table) {
+  ONCELOG_ASSERT(log != nullptr && !table.expired());
   auto claim = std::make_shared<TableClaim>();
   claim->transactional_id_ = session.options().transactional_id;
   claim->coordinator_ = session.backend().coordinator;
@@ -36,12 +38,14 @@ Result<std::shared_ptr<TableClaim>> TableClaim::acquire(const ProducerSession& s
 }
 
 bool TableClaim::excludes(const TableClaim& next) const {
+  ONCELOG_ASSERT(this != &next && lease_ != nullptr);  // only granted claims are registered
   if (coordinator_.lock() != next.coordinator_.lock() || lease_->fences() != fences_) return false;
   return has_changes_ || (!table_.expired() && !is_revoked_ && log_.lock() == next.log_.lock());
 }
 
 /// The control shard's driver only, so that no fence falls between the comparison and the count.
 Status TableClaim::read_fences(const ProducerSession& session) {
+  ONCELOG_ASSERT(session.store().shard().is_driven_here());
   ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn, session.coordinator().find(transactional_id_));
   const ProducerIdentity current{txn->record.producer_id, txn->record.producer_epoch};
   if (lease_ == nullptr || current != session.identity() || current == lease_->last_fenced())

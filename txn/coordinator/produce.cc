@@ -14,6 +14,7 @@
 #include "oncelog/message_set.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "storage/base/assert.h"
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/log/log_errors.h"
 #include "txn/records/internal_records.h"
@@ -99,6 +100,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
   /// Validates the next batch. `log` may be null.
   void add(const TransactionCoordinator& coordinator, const Log* log, Buffer batch,
            const ProduceOptions& options, AppendCallback on_result) {
+    ONCELOG_ASSERT(added_ < parts_.size());
     Part& part = parts_[added_++];
     part.on_result = std::move(on_result);
     if (log == nullptr) {
@@ -119,6 +121,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
   /// Does not block. `id` is the transactional id, if the batches are to pass the coordinator.
   void start(std::shared_ptr<CoordinatorCore> coordinator, std::optional<std::string> id,
              std::function<void(ProduceResults)> done, Done on_queued) {
+    ONCELOG_ASSERT(form_ == Form::kCallback && added_ == parts_.size());
     if (done) {
       on_finished_ = [this, reply = make_reply(control_, std::move(done))] {
         reply(collect_results());
@@ -136,6 +139,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
 
   /// Blocks, also for room in the queues of the logs.
   ProduceResults run(CoordinatorCore& coordinator, const std::optional<std::string>& id) {
+    ONCELOG_ASSERT(form_ == Form::kBlocking && added_ == parts_.size());
     const bool verifies = id && !is_refused();
     const bool starts_at_log = !verifies && !parts_.empty() && parts_.front().log != nullptr;
     Shard& shard = starts_at_log ? parts_.front().log->shard() : control_;
@@ -205,6 +209,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
 
   /// The batches that are not transactional wait too, which keeps the producer's order.
   void verify(CoordinatorCore& coordinator, const std::string& transactional_id) {
+    ONCELOG_ASSERT(control_.is_driven_here());
     const int version = transaction_version_of(TransactionRequest::kProduce, api_version_);
     coordinator.begin_writes({transactional_id, version, std::move(writes_)},
                              [self = shared_from_this()](const std::vector<WriteToVerify>& writes) {
@@ -213,6 +218,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
   }
 
   void on_verified(const std::vector<WriteToVerify>& writes) {
+    ONCELOG_ASSERT(writes.size() == verified_.size());
     for (std::size_t i = 0; i < writes.size(); ++i) {
       Part& part = *verified_[i];
       part.timer.skip();
@@ -252,6 +258,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
   }
 
   void append(Part& part) {
+    ONCELOG_ASSERT(part.owner == nullptr && !part.is_finished);
     part.owner = shared_from_this();
     part.log->append(part);
   }
@@ -290,8 +297,10 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
   ProduceResults collect_results() const {
     ProduceResults results;
     results.reserve(parts_.size());
-    for (const Part& part : parts_)
+    for (const Part& part : parts_) {
+      ONCELOG_ASSERT(part.is_finished);
       results.push_back(part.outcome);
+    }
     return results;
   }
 
