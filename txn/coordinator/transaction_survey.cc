@@ -1,10 +1,39 @@
 // Finds the interrupted transactions, and the reasons not to end them.
+//
+// After a crash, a partition can have transactional batches without a marker. Their outcome must
+// come from the transactional id's last record in __transaction_state, but that record may describe
+// another transaction than theirs. The epochs identify the transaction: a `Producer` uses
+// transaction version 2, so each decision raises the record's epoch by one, and a fence by one more
+// (see transaction_rules.h). The *difference* is the record's epoch minus that of the batches.
+//
+//   State of the record  Difference  Outcome   Reason
+//   Ongoing              0           abort     no decision is stored
+//   PrepareCommit        1           commit    the stored decision is about these batches
+//   PrepareAbort         1           abort     the same
+//   PrepareAbort         2           abort     the same, and the decision fenced the producer
+//   any other combination            obstacle  the record is about another transaction
+//
+// A fence never commits, so PrepareCommit with a difference of 2 is the decision of a later
+// transaction. The first four rows also require the record to have the batches' producer id, and to
+// list each of their partitions.
+//
+// Two cases take precedence over the table:
+// - If the batches' producer id and epoch are in the record's `interrupted` list, they are aborted.
+//   A `Producer` can write before the record that adds the partition is durable, so the record need
+//   not show that transaction at all. A commit would have removed it from the list.
+// - Otherwise they stay open if the transaction is in doubt (two-phase commit), or if the id does
+//   not belong to a `Producer`. The application or a broker's coordinator ends those.
+//
+// Even a matching record can be stale. If any partition has a later epoch of the producer than the
+// record, __transaction_state has lost records, which may include a commit. That is an obstacle
+// too. One obstacle is enough for `TransactionRecovery` to end no transaction at all.
 #include "txn/coordinator/transaction_survey.h"
 
 #include <algorithm>
 
 #include "oncelog/recorded_loss.h"
 
+#include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "txn/coordinator/partition_rules.h"
 #include "txn/coordinator/state_reader.h"
@@ -20,8 +49,10 @@ bool is_abandoned_record(const TxnLogValue& record) {
   return has_library_producer(record) && !record.is_in_doubt();
 }
 
-/// Whether batches of `writer` belong to the open or decided transaction of a `Producer`'s record.
+/// Whether batches of `writer` belong to the open or decided transaction of a `Producer`'s record:
+/// the first four rows of the table above.
 bool is_recorded_txn(const TxnLogValue& record, const ProducerIdentity& writer) {
+  ONCELOG_ASSERT(is_abandoned_record(record));
   if (writer.id != record.producer_id) return false;
   const int bumps = record.producer_epoch - writer.epoch;
   if (record.state == TransactionState::kOngoing) return bumps == 0;
@@ -65,6 +96,7 @@ Status TransactionSurvey::read_producers(const Log& log) {
 }
 
 Status TransactionSurvey::read_state_log(const TopicPartition& name) {
+  ONCELOG_ASSERT(name.topic == kTransactionLogTopic);
   const std::shared_ptr<LogCore> log = store_.find(name).open;
   if (log == nullptr)
     return make_error(ErrorCode::kNotOpen, "the log is not open").at(to_string(name));
@@ -126,6 +158,7 @@ void TransactionSurvey::plan_open(const std::string& id, const TxnLogValue& reco
   const auto seen = producers_.find(producer_id);
   if (seen == producers_.end()) return;
   for (const auto& [epoch, partitions] : seen->second.open) {
+    ONCELOG_ASSERT(!partitions.empty() && epoch <= seen->second.last_epoch);
     const ProducerIdentity writer{producer_id, epoch};
     const bool is_interrupted = std::ranges::count(record.interrupted, writer) > 0;
     if (!is_interrupted && !is_abandoned_record(record)) continue;
@@ -142,6 +175,8 @@ void TransactionSurvey::plan_open(const std::string& id, const TxnLogValue& reco
     const bool commits = !is_interrupted && record.state == TransactionState::kPrepareCommit;
     planned.transactions.push_back({id, writer, commits, partitions});
     planned.logs.insert(partitions.begin(), partitions.end());
+    // The record's epoch is that of its current producer id. It has none to compare with for a
+    // previous id. For the next id, any epoch after the batches' own shows that records were lost.
     const bool is_current = producer_id == record.producer_id;
     if (!is_current && producer_id != record.next_producer_id) continue;
     if (seen->second.last_epoch <= (is_current ? record.producer_epoch : epoch)) continue;
