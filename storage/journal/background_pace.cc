@@ -1,4 +1,6 @@
-// One rule sizes all background work of a journal.
+// Chooses the size of a *piece*, the unit of a journal's background work, such as one write of a
+// log's write buffer (its *tail*). There is a rule of three sizes, and three special cases: bursts,
+// a lone caller and early writes.
 //
 // A commit waits for the piece that is ahead of it, in the device's queue, in its cache's flush or
 // on the CPU. So small pieces give the lowest latency. But each costs a request and a handoff
@@ -34,6 +36,28 @@
 //   throttled to 125 MB/s 0.7 ms   the same                    256 KiB
 //   cloud volume          0.7 ms   any                         256 KiB
 //   hard disk             8 ms     any                         about 2 MB
+//
+// The constants are choices that separate these kinds of devices and loads, not measured optima.
+// The PieceSize tests check the choice of size for simulated commits. To check a value on a device,
+// get its commit latency from `oncelog bench disk`, and run `oncelog bench append` with the load
+// below. `oncelog bench slow-disk` imitates the slower devices.
+//
+// - kQuickCommitNs, kQuickLargeCommitNs and kFastNsPerByte, with a load that saturates the device.
+//   If `is_burst` becomes true on a cloud volume or a throttled drive, where each burst delays the
+//   commits behind it, they are too high. If it stays false on local flash while CPU time limits
+//   the appends, they are too low.
+// - kLowerBoundsFactor and kCommitsPerPiece, with a moderate, steady rate. If the p99 latency is
+//   far above the device's and falls with smaller pieces, they are too high. If the lateness keeps
+//   growing, or the tails use up the device's requests, they are too low.
+// - kAveragedCommits, kSampleFactorMax and kBestRiseCommits, with a load or a device that changes.
+//   If one stall changes `piece_bytes`, they react too fast. If bursts continue for seconds after a
+//   volume has used up its burst credits, they react too slowly.
+// - kLoneCommits, with one caller and then several. If `is_small` alternates under the load of
+//   several, it is too low. If a lone caller keeps small pieces for much of its run, it is too
+//   high.
+// - kBusyShareMax, with a moderate rate on a cloud volume. If early writes raise the commits'
+//   latency, it is too high. If a restart after a kill replays most of the journal although the
+//   device had spare time, it is too low.
 #include "storage/journal/background_pace.h"
 
 #include <algorithm>
@@ -56,9 +80,20 @@ constexpr std::int64_t kTransferNsPerByte = 1;
 constexpr double kFastNsPerByte = 14;
 /// The quickest commit and the cost model's bandwidth are both lower bounds, each by about half.
 constexpr std::int64_t kLowerBoundsFactor = 4;
+/// The second size of the rule: one commit in this many meets a piece.
 constexpr double kCommitsPerPiece = 8;
+/// Each commit moves the averages by one part in this many of its distance from them.
 constexpr double kAveragedCommits = 64;
+/// A latency counts as at most this multiple of the mean plus a quick commit.
+constexpr std::int64_t kSampleFactorMax = 4;
+/// Each commit raises the minimum latency by one part in this many, which doubles it in about 180.
+constexpr std::int64_t kBestRiseCommits = 256;
+/// Added to that rise, so that a minimum of 0 rises too.
+constexpr std::int64_t kBestRiseNsMin = 100;
+/// After appends have queued, a caller needs more than this many commits to count as lone again.
 constexpr int kLoneCommits = 256;
+/// An idle journal waits this multiple of a drain's expected duration before it starts one.
+constexpr double kDrainDelayFactor = 100;
 
 /// Returns 0 if the device has no time for early writes.
 std::int64_t early_write_bytes(const DeviceCost& cost) {
@@ -78,11 +113,12 @@ std::int64_t early_write_bytes(const DeviceCost& cost) {
 void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns,
                                bool has_queue) {
   const std::int64_t latency_ns = std::max<std::int64_t>(ended_ns - begun_ns, 0);
-  // The minimum doubles in 180 commits unless a quick one confirms it. It rises faster if the mean
-  // is far above it, as when a volume has used up its burst credits.
-  const std::int64_t rise_ns = std::max(best_ns_, static_cast<std::int64_t>(latency_ns_ / 2)) / 256;
+  // The minimum rises unless a quick commit confirms it. It rises faster if the mean is far above
+  // it, as when a volume has used up its burst credits.
+  const std::int64_t rise_ns =
+      std::max(best_ns_, static_cast<std::int64_t>(latency_ns_ / 2)) / kBestRiseCommits;
   best_ns_ = std::clamp<std::int64_t>(latency_ns - bytes * kTransferNsPerByte, 0,
-                                      best_ns_ + rise_ns + 100);
+                                      best_ns_ + rise_ns + kBestRiseNsMin);
   // A short gap between frames is the callers' CPU time. After a longer one, only a part of the
   // frame has arrived in the time of a commit.
   const std::int64_t gap_ns = begun_ns - std::exchange(last_end_ns_, ended_ns);
@@ -95,7 +131,8 @@ void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::i
   const auto average = [](double& mean, std::int64_t sample, std::int64_t limit) {
     mean += (static_cast<double>(std::min(sample, limit)) - mean) / kAveragedCommits;
   };
-  average(latency_ns_, latency_ns, 4 * (static_cast<std::int64_t>(latency_ns_) + kQuickCommitNs));
+  average(latency_ns_, latency_ns,
+          kSampleFactorMax * (static_cast<std::int64_t>(latency_ns_) + kQuickCommitNs));
   average(frame_bytes_, bytes, kBurstBytes);
   average(arriving_bytes_, arriving, large_bytes_ / 2);
 }
@@ -142,12 +179,12 @@ std::size_t BackgroundPace::share_of(std::size_t count_max) const {
       std::max<std::int64_t>(count * (2 * piece_bytes_ - large_bytes_) / large_bytes_, 1));
 }
 
-/// Each log takes about as long as a commit, and their syncfs cannot be split. The drain waits a
-/// hundred times its own duration, so that a load which returns is unlikely to meet it.
+/// Each log takes about as long as a commit, and their syncfs cannot be split. The drain waits far
+/// longer than it takes, so that a load which returns is unlikely to meet it.
 std::int64_t BackgroundPace::drain_delay_ns(std::size_t logs) const {
   constexpr double kDelayNsMax = 2e9;
   return static_cast<std::int64_t>(
-      std::min(100 * latency_ns_ * static_cast<double>(logs), kDelayNsMax));
+      std::min(kDrainDelayFactor * latency_ns_ * static_cast<double>(logs), kDelayNsMax));
 }
 
 }  // namespace oncelog
