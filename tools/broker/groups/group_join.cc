@@ -1,4 +1,4 @@
-// How members come into a group, and how its next generation begins.
+// JoinGroup: admits members, and completes the rebalance that starts the next generation.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -12,7 +12,9 @@ namespace oncelog::tools::broker {
 namespace {
 
 constexpr std::int16_t kSkipAssignmentVersion = 9;
-/// Members say how long others wait for them, and may say 0. While nobody is there, nobody waits.
+/// If only static members are left and none has rejoined, the rebalance waits for another rebalance
+/// timeout. Clients choose that timeout, and 0 would make the timer spin, so this is its minimum.
+/// It delays no response, because no JoinGroup request is pending.
 constexpr std::int32_t kAbsentWaitMsMin = 1'000;
 
 const std::string* find_metadata(const std::vector<GroupProtocol>& protocols,
@@ -54,7 +56,7 @@ void Group::join(const RequestContext& context, const JoinGroupRequest& request,
   rejoin(members_.at(request.member), context, request, reply);
 }
 
-/// One protocol at least must be known to everybody who stays.
+/// Whether the request has the group's protocol type, and a protocol that every member supports.
 bool Group::supports(const JoinGroupRequest& request) const {
   if (request.protocol_type.empty() || request.protocols.empty()) return false;
   if (members_.empty()) return true;
@@ -95,7 +97,7 @@ void Group::admit(const std::string& id, const RequestContext& context,
 
 void Group::rejoin(Member& member, const RequestContext& context, const JoinGroupRequest& request,
                    const Reply<JoinGroupResponse>& reply) {
-  // A leader that comes back to a stable group has seen a reason to share the work anew.
+  // A leader rejoins a stable group to request a new assignment, as when a topic gains partitions.
   const bool settled =
       state_ == GroupState::kCompleting || (state_ == GroupState::kStable && member.id != leader_);
   if (settled && member.protocols == request.protocols) {
@@ -107,8 +109,9 @@ void Group::rejoin(Member& member, const RequestContext& context, const JoinGrou
   rebalance();
 }
 
-/// A process with the same instance id has started again, or a second one runs: the later has the
-/// place, and the earlier one, if it is still there, is told so.
+/// A static member has restarted, or a second process uses its `group.instance.id`. The caller
+/// takes over the membership under a new member id, and pending requests of the old id fail with
+/// FENCED_INSTANCE_ID.
 void Group::replace_static(const std::string& old_id, const RequestContext& context,
                            const JoinGroupRequest& request, const Reply<JoinGroupResponse>& reply) {
   auto node = members_.extract(old_id);
@@ -121,7 +124,7 @@ void Group::replace_static(const std::string& old_id, const RequestContext& cont
   const std::string id = make_member_id(world_, *request.instance);
   node.key() = id;
   node.mapped().id = id;
-  node.mapped().knows_its_id = true;  // by its instance it finds the place again
+  node.mapped().knows_its_id = true;  // it can rejoin by its instance id
   Member& member = members_.insert(std::move(node)).position->second;
   if (unsynced_.erase(old_id) > 0) unsynced_.insert(id);
   const std::string old_leader = std::exchange(leader_, leader_ == old_id ? id : leader_);
@@ -154,7 +157,7 @@ void Group::wait_for_join(Member& member, const RequestContext& context,
   JoinGroupResponse again;
   again.error = KafkaError::kRebalanceInProgress;
   again.member = member.id;
-  answer_join(member, again);  // it asks a second time, over another connection
+  answer_join(member, again);  // a JoinGroup that is pending on another connection
   stop_timer(member.session);
   member.client_id = context.client_id;
   member.client_host = '/' + context.client_host;
@@ -259,8 +262,8 @@ void Group::elect_leader() {
   }
 }
 
-/// Each member votes for the first of its protocols that all know. Among equals the leader's order
-/// decides.
+/// Each member votes for the first of its protocols that all members support. The leader's order of
+/// preference breaks a tie.
 std::string Group::choose_protocol() const {
   std::map<std::string, std::size_t> known;
   for (const auto& [id, member] : members_) {

@@ -17,12 +17,14 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// Then others have their turn.
+/// Connections share an event loop. So that a busy client cannot starve the others, `run` yields to
+/// the loop after this many requests and reads, or this many bytes. `flush` has the same byte
+/// limit.
 constexpr int kStepsMax = 32;
 constexpr std::size_t kTurnBytesMax = 256 << 10;
 constexpr std::int64_t kShrinkAfterMs = 1'000;
-/// From the last response to a producer, until its next requests are read although some are
-/// missing.
+/// After the responses to a producer's pipelined requests, the connection can wait for all of its
+/// next requests, so that they share a commit. After this long, it reads those that have arrived.
 constexpr std::int64_t kWindowWaitMs = 2;
 
 void warn_once_of_copying(const Error& error) {
@@ -129,7 +131,7 @@ void Connection::run() {
   if (has_more) loop_.post([self] { self->run(); });
 }
 
-/// One request, or one read. False: something has to happen first.
+/// Handles one request, or reads once. Returns false if the connection must wait for an event.
 bool Connection::step() {
   check_authenticated();
   const bool wanted = stream_ && output_.is_empty() && session_->is_ready();
@@ -171,7 +173,7 @@ void Connection::wait_for_memory() {
   waits_for_memory_ = true;
   reader_.wait_for_memory(loop_, guard(weak_from_this(), [this, since_ms = loop_.now_ms()] {
                             active_ms_ = loop_.now_ms();
-                            begun_ms_ += active_ms_ - since_ms;  // the client was not the cause
+                            begun_ms_ += active_ms_ - since_ms;  // exclude the wait for memory
                             waits_for_memory_ = false;
                             run();
                           }));

@@ -17,10 +17,10 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// What of a commit can be stored, and the answers for all of it.
-struct Sorted {
-  std::vector<GroupOffset> offsets;
-  CommitAnswers answers;                       ///< kNone: stored, if the rest of it goes well
+/// An offset commit after the validation of each of its partitions.
+struct ValidatedCommit {
+  std::vector<GroupOffset> offsets;            ///< the valid ones, which are to be stored
+  CommitAnswers answers;                       ///< for every partition; kNone if it is valid
   std::set<std::shared_ptr<const void>> pins;  ///< Topic::commit_pin of each topic
 };
 
@@ -42,9 +42,10 @@ void drop_offsets_of_deleted_topics(CoordinatorServices& broker,
   std::erase_if(offsets, is_stale);
 }
 
-Sorted sort_out(CoordinatorServices& broker, const std::vector<CommittedOffsets>& topics,
-                std::int64_t expire_ms) {
-  Sorted out;
+ValidatedCommit validate_commit(CoordinatorServices& broker,
+                                const std::vector<CommittedOffsets>& topics,
+                                std::int64_t expire_ms) {
+  ValidatedCommit out;
   out.answers.topics.reserve(topics.size());
   for (const CommittedOffsets& topic : topics) {
     CommitAnswers::Topic answer{topic.topic, {}};
@@ -74,7 +75,7 @@ Sorted sort_out(CoordinatorServices& broker, const std::vector<CommittedOffsets>
   return out;
 }
 
-/// Answers `error` for all partitions that exist.
+/// Sends the response. An `error` other than kNone replaces that of every partition that exists.
 template <class Response>
 void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError error) {
   for (CommitAnswers::Topic& topic : answers.topics) {
@@ -167,13 +168,13 @@ KafkaError check_fetcher(CoordinatorServices& broker, const OffsetFetchRequest& 
 }
 
 /// Stores the valid offsets and passes the outcome to `done`.
-void store_offsets(CoordinatorServices& broker, const std::string& group, Sorted sorted,
+void store_offsets(CoordinatorServices& broker, const std::string& group, ValidatedCommit validated,
                    OffsetCommit how,
                    const std::function<void(const CommitAnswers&, const Status&)>& done) {
-  if (!sorted.pins.empty()) broker.groups().ensure_exists(group);
-  if (sorted.offsets.empty()) return done(sorted.answers, {});
+  if (!validated.pins.empty()) broker.groups().ensure_exists(group);
+  if (validated.offsets.empty()) return done(validated.answers, {});
   how.allow_negative = true;
-  const auto commit = std::make_shared<Sorted>(std::move(sorted));
+  const auto commit = std::make_shared<ValidatedCommit>(std::move(validated));
   broker.offsets()->commit(group, commit->offsets, how,
                            on_loop<Status>(broker.loop(), [commit, done](const Status& stored) {
                              commit->pins.clear();
@@ -210,10 +211,10 @@ void offset_commit(CoordinatorServices& broker, const RequestContext& context,
   const std::int64_t expire_ms = request.retention_ms < 0
                                      ? kNoTimestamp
                                      : now_ms + std::min(request.retention_ms, kEnd - now_ms);
-  Sorted sorted = sort_out(broker, request.topics, expire_ms);
+  ValidatedCommit validated = validate_commit(broker, request.topics, expire_ms);
   const KafkaError error = check_committer(broker, request, context.version);
-  if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
-  store_offsets(broker, request.group, std::move(sorted), {},
+  if (error != KafkaError::kNone) return answer(reply, std::move(validated.answers), error);
+  store_offsets(broker, request.group, std::move(validated), {},
                 [&broker, reply, version = context.version](const CommitAnswers& answers,
                                                             const Status& stored) {
                   answer(reply, answers,
@@ -223,7 +224,7 @@ void offset_commit(CoordinatorServices& broker, const RequestContext& context,
 
 void txn_offset_commit(CoordinatorServices& broker, const RequestContext& context,
                        TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply) {
-  const Sorted early = sort_out(broker, request.topics, kNoTimestamp);
+  const ValidatedCommit early = validate_commit(broker, request.topics, kNoTimestamp);
   const KafkaError error = check_committer(broker, request);
   const Result<TopicPartition> log = broker.offsets()->log_of(request.group);
   if (error != KafkaError::kNone || early.offsets.empty() || !log.ok())
@@ -239,15 +240,15 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
                          respond](const Coordination::Guards& guards) {
     // A topic may have been deleted, the member fenced, or the group moved to another broker, while
     // the coordinator was asked.
-    Sorted sorted = sort_out(broker, request.topics, kNoTimestamp);
+    ValidatedCommit validated = validate_commit(broker, request.topics, kNoTimestamp);
     KafkaError refused = broker.coordination().check(KeyType::kGroup, request.group);
-    if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
+    if (refused != KafkaError::kNone) return answer(reply, validated.answers, refused);
     const Result<VerificationToken>& guard = guards.front();
-    if (!guard.ok()) return respond(sorted.answers, guard.status());
+    if (!guard.ok()) return respond(validated.answers, guard.status());
     refused = check_committer(broker, request);
-    if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
-    store_offsets(broker, request.group, std::move(sorted), {.producer = producer, .guard = *guard},
-                  respond);
+    if (refused != KafkaError::kNone) return answer(reply, validated.answers, refused);
+    store_offsets(broker, request.group, std::move(validated),
+                  {.producer = producer, .guard = *guard}, respond);
   };
   const std::shared_ptr<Partition> partition = broker.topics().find(log->topic, log->partition);
   if (!partition || !partition->log)
