@@ -38,6 +38,18 @@ namespace {
 
 using Reading = std::function<std::int64_t(const Window&)>;
 
+/// One stall is enough to blame lost time if calm windows show as much with at most this chance.
+constexpr double kSingleStallChanceMax = 0.01;
+/// A stall that would more likely than not show the evidence anyway is left out of the count.
+constexpr double kCountedChanceMax = 0.5;
+/// Coincidences are taken for a Poisson count, whose variance is its expected value. The count must
+/// be this many standard deviations above that value.
+constexpr double kDeviationsMin = 4;
+/// That test alone would accept one coincidence if very few are expected, and a slight excess if
+/// many are. So the count also has a minimum, and must be a multiple of the expected value.
+constexpr double kCoincidencesMin = 3;
+constexpr double kTimesExpectedMin = 2;
+
 /// One kind of evidence, and its base rate.
 class Evidence {
  public:
@@ -56,11 +68,11 @@ class Evidence {
       excess += static_cast<double>(read_(window)) - usual_;
     return excess;
   }
-  /// How often as many calm windows as the stall has would show `excess`. `doubt` is the number of
-  /// further calm windows that are assumed to show it.
-  double chance_of(double excess, const Stall& stall, double doubt) const {
+  /// How often as many calm windows as the stall has would show `excess`. `assumed` further calm
+  /// windows count as showing it, so that evidence which no calm window had keeps a chance above 0.
+  double chance_of(double excess, const Stall& stall, double assumed) const {
     const auto showing = calm_.end() - std::ranges::lower_bound(calm_, usual_ + excess);
-    const double share = (static_cast<double>(showing) + doubt) / (calm_windows() + 1);
+    const double share = (static_cast<double>(showing) + assumed) / (calm_windows() + 1);
     return 1 - std::pow(1 - share, static_cast<double>(stall.windows.size()));
   }
 
@@ -78,16 +90,16 @@ struct Coincidences {
   double expected = 0;
 
   void add(Stall& stall, bool shows_evidence, double chance) {
-    if (chance > 0.5) return;
+    if (chance > kCountedChanceMax) return;
     expected += chance;
     if (shows_evidence) stalls.push_back(&stall);
   }
   /// In standard deviations above chance, or 0 if chance could account for them.
   double significance() const {
     const auto count = static_cast<double>(stalls.size());
-    if (count < 3 || count < 2 * expected) return 0;
+    if (count < kCoincidencesMin || count < kTimesExpectedMin * expected) return 0;
     const double deviations = (count - expected) / std::sqrt(expected);
-    return deviations >= 4 ? deviations : 0;
+    return deviations >= kDeviationsMin ? deviations : 0;
   }
   void blame(const std::string& cause) const {
     if (significance() == 0) return;
@@ -107,7 +119,8 @@ void blame_lost_time(const std::string& cause, const Reading& lost_ns, std::int6
     const double needed = static_cast<double>(stall.latency_ns - usual_ns) / 2;
     const bool covers = evidence.excess_in(stall) >= needed;
     found.add(stall, covers, evidence.chance_of(needed, stall, 1));
-    if (covers && evidence.chance_of(needed, stall, 0) <= 0.01) stall.cause = cause;
+    if (covers && evidence.chance_of(needed, stall, 0) <= kSingleStallChanceMax)
+      stall.cause = cause;
   }
   found.blame(cause);
 }
