@@ -101,8 +101,7 @@ TEST_P(FetchCalls, OfACachedLogAreFew) {
 
   ASSERT_EQ(counts->size(), 4U);
   const std::size_t of_counting = counts->at(0);
-  EXPECT_LE(counts->at(1) - of_counting, 50U);                      // sending takes up to ten more
-  if (std::get<Contents>(GetParam()) == Contents::kLegacy) return;  // a broker copies none of these
+  EXPECT_LE(counts->at(1) - of_counting, 50U);  // sending takes up to ten more
   EXPECT_LE(counts->at(2) - of_counting, has_filter || ::prctl(PR_GET_SECCOMP) > 0 ? 10U : 6U);
 }
 
@@ -111,6 +110,18 @@ INSTANTIATE_TEST_SUITE_P(WithAndWithoutSeccomp, FetchCalls,
                                                               Contents::kVerdicts, Contents::kGaps,
                                                               Contents::kLegacy),
                                             ::testing::Bool()));
+
+TEST(CopiedPage, IsRefusedAtALegacyBatchIfItMayNotConvert) {
+  RealSegment segment(Contents::kLegacy);
+  segment.open();
+  FetchBuffer buffer;
+  const Offset legacy = segment.last() - 1;
+
+  EXPECT_ERROR(ErrorCode::kUnsupportedFormat,
+               segment.log().fetch({.offset = legacy - 1, .convert_legacy = false}, buffer));
+  EXPECT_OK(segment.log().fetch({.offset = legacy + 1, .convert_legacy = false}, buffer));
+  EXPECT_EQ(segment.log().fetch({.offset = legacy - 1}, buffer).value().batches().size(), 3U);
+}
 
 TEST(PartlyEvictedSegment, IsVerifiedAndMakesAFetchWait) {
   constexpr off_t kEvicted = 4 << 20;  // aligned, because the kernel keeps large pages whole
