@@ -22,17 +22,21 @@
 
 namespace oncelog::tools {
 
+/// Scripts search for this heading. It is always set explicitly, because CLI11 would give a
+/// sub-command the heading of its parent.
+constexpr std::string_view kFirstHeading = "Subcommands";
+
 struct Command::Impl {
   CLI::App* app = nullptr;
   std::function<int()> action;
-  std::string heading;  // of the next sub-command; empty: the first heading
+  std::string heading{kFirstHeading};  // of the next sub-command
   std::vector<std::shared_ptr<Impl>> commands;
 };
 
 struct Cli::Impl {
   CLI::App app{"Reads, writes, checks and explains Apache Kafka partition log directories."};
   std::vector<std::shared_ptr<Command::Impl>> commands;
-  std::string heading;                             // of the next command; empty: the first heading
+  std::string heading{kFirstHeading};              // of the next command
   std::map<std::string, std::string> unavailable;  // error messages by command
 };
 
@@ -308,7 +312,7 @@ Command Command::add(std::string_view name, std::string_view help, std::string_v
   command->app = impl_->app->require_subcommand(wanted, 1)->add_subcommand(std::string(name),
                                                                            std::string(help));
   command->app->footer("Example: " + std::string(example));
-  if (!impl_->heading.empty()) command->app->group(impl_->heading);
+  command->app->group(impl_->heading);
   impl_->commands.push_back(command);
   return Command(command);
 }
@@ -337,7 +341,7 @@ Command Cli::add(std::string_view name, std::string_view help, std::string_view 
   auto command = std::make_shared<Command::Impl>();
   command->app = impl_->app.add_subcommand(std::string(name), std::string(help));
   command->app->footer("Example: " + std::string(example));
-  if (!impl_->heading.empty()) command->app->group(impl_->heading);
+  command->app->group(impl_->heading);
   impl_->commands.push_back(command);
   return Command(command);
 }
