@@ -98,10 +98,10 @@ measure() {
   [[ -z $save ]] || jq -cf "$(dirname "$0")/without_paths.jq" <<<"$json" >>"$save"
   printf '%-12s %-12s ' "$1" "$2"
   if [[ $1 == cold-read ]]; then
-    record "$1 $2" "$json" read_ms 1
-    record "$1 $2" "$json" read_bytes 1e-6
-    record "$1 $2" "$json" read_device_bytes 1e-6
-    printf '%s ms after %d MiB of appends' "$(latest "$1 $2 read_ms")" "$mib"
+    record "$1 $2" "$json" cold_ms 1
+    record "$1 $2" "$json" cold_bytes 1e-6
+    record "$1 $2" "$json" cold_device_bytes 1e-6
+    printf '%s ms after %d MiB of appends' "$(latest "$1 $2 cold_ms")" "$mib"
   else
     record "$1 $2" "$json" per_second "${bytes}e-6"
     printf '%s MB/s for %d ms, after a warm-up of %d MiB' \
@@ -145,9 +145,9 @@ printf ' %28s' "${engines[@]}"
 echo
 for row in "${rows[@]}"; do
   if [[ $row == cold-read ]]; then
-    summarize "$row" read_ms ms
-    summarize "$row" read_bytes "MB of the log"
-    summarize "$row" read_device_bytes "MB from the device"
+    summarize "$row" cold_ms ms
+    summarize "$row" cold_bytes "MB of the logs"
+    summarize "$row" cold_device_bytes "MB from the device"
   else
     summarize "$row" per_second MB/s
   fi

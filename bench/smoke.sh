@@ -49,6 +49,11 @@ for workload in buffered-append fetch recovery job fetch-latency; do
 done
 
 slow_disk_error=$("$bin/oncelog" bench slow-disk --size-mib 64 -- true 2>&1) || true
+if [[ $slow_disk_error == *"cannot set up a slow disk"* ]]; then
+  echo "skipped   the restart workload: $slow_disk_error"
+else
+  smoke oncelog bench compare --workload restart --logs 8 --ms 20 --rounds 1
+fi
 targets=$("$bin/oncelog" bench targets --list | cut -d ' ' -f 1)
 for target in $targets; do
   if [[ $backend == posix* && $target == journal-throughput ]]; then

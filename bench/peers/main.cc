@@ -69,8 +69,16 @@ std::vector<baseline::Mode> engines() {
     modes.push_back({"rocksdb-groups",
                      "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] "
                      "[--ms 1000] [--warm-up-mib N] [--cold-read 0]: per_second, p50_us, p99_us, "
-                     "cpu_us; with --cold-read 1 also read_ms, read_bytes, read_device_bytes",
+                     "cpu_us; with --cold-read LOGS also read_ms, read_bytes, read_device_bytes of "
+                     "the first log, and cold_logs, cold_ms, cold_bytes, cold_device_bytes of all",
                      measure_rocksdb_groups});
+    modes.push_back({"rocksdb-crash",
+                     "--dir D [--logs 1] [--rate 0] [--group 64] [--bytes 1024] [--ms 1000]: "
+                     "records, which it appends before it exits without closing",
+                     crash_rocksdb});
+    modes.push_back({"rocksdb-restart",
+                     "--dir D [--logs 1] [--bytes 1024]: restart_ms, and the records that it found",
+                     measure_rocksdb_restart});
     modes.push_back({"rocksdb-fetches",
                      "--dir D --kind tailing|cached|cold [--bytes 1024] [--log-bytes 1048576] "
                      "[--fetch-bytes 65536] [--ms 1000]: per_second, p50_us, p99_us, read_bytes, "

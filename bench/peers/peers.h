@@ -40,6 +40,12 @@ void measure_sqlite_at_rate(const baseline::Arguments& arguments);
 /// Runs the many-log workload with one synced write batch per group. REQUIRES: RocksDB is loaded.
 void measure_rocksdb_groups(const baseline::Arguments& arguments);
 
+// The two halves of the restart workload. REQUIRES: RocksDB is loaded.
+/// Appends to random logs, and ends the process without closing the database.
+void crash_rocksdb(const baseline::Arguments& arguments);
+/// Times the open of that database and a durable append to each of its logs.
+void measure_rocksdb_restart(const baseline::Arguments& arguments);
+
 /// Times single fetches from one log. REQUIRES: RocksDB is loaded.
 void measure_rocksdb_fetches(const baseline::Arguments& arguments);
 

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <filesystem>
@@ -46,9 +45,16 @@ void evict_files(const std::string& directory) {
   }
 }
 
+template <class Number>
+std::string json_member(const std::string& name, Number value) {
+  return ", \"" + name + "\": " + std::to_string(value);
+}
+
 /// Opens the closed database without compactions, which would compete with the read, evicts its
-/// files and reads log 0.
-std::string read_cold_log(const std::string& directory, std::uint64_t appended_bytes) {
+/// files once, and reads `count` evenly spaced logs. Returns the figures as JSON members.
+std::string read_cold_logs(const std::string& directory,
+                           const std::vector<std::uint64_t>& end_offsets, std::size_t value_bytes,
+                           std::size_t count) {
   rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();
   // Not `tune_for_logs`: in its recovery mode, RocksDB 7.8 can loop forever on a recycled WAL file.
   ONCELOG_LOADED(rocksdb_options_set_disable_auto_compactions)(options, 1);
@@ -57,14 +63,25 @@ std::string read_cold_log(const std::string& directory, std::uint64_t appended_b
   evict_files(directory);
   const std::int64_t device_bytes = device_bytes_read();
   const std::int64_t begin_ns = baseline::now_ns();
-  const std::uint64_t bytes = db.read_until(key_bytes(1));
-  const double ms = static_cast<double>(baseline::now_ns() - begin_ns) / 1e6;
-  errno = 0;
-  if (bytes != appended_bytes)
-    baseline::fail("rocksdb: read " + std::to_string(bytes) + " of " +
-                   std::to_string(appended_bytes) + " bytes");
-  return ", \"read_ms\": " + std::to_string(ms) + ", \"read_bytes\": " + std::to_string(bytes) +
-         ", \"read_device_bytes\": " + std::to_string(device_bytes_read() - device_bytes);
+  std::uint64_t total = 0;
+  const auto figures_so_far = [&](const std::string& prefix) {
+    const double ms = static_cast<double>(baseline::now_ns() - begin_ns) / 1e6;
+    return json_member(prefix + "_ms", ms) + json_member(prefix + "_bytes", total) +
+           json_member(prefix + "_device_bytes", device_bytes_read() - device_bytes);
+  };
+  std::string first_log;
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::size_t log = i * end_offsets.size() / count;
+    const std::uint64_t bytes = db.read(log, log + 1);
+    if (const std::uint64_t appended = end_offsets[log] * value_bytes; bytes != appended) {
+      errno = 0;
+      baseline::fail("rocksdb: read " + std::to_string(bytes) + " of " + std::to_string(appended) +
+                     " bytes");
+    }
+    total += bytes;
+    if (i == 0) first_log = figures_so_far("read");
+  }
+  return first_log + figures_so_far("cold") + json_member("cold_logs", count);
 }
 
 }  // namespace
@@ -107,20 +124,18 @@ void measure_rocksdb_groups(const baseline::Arguments& arguments) {
   const auto commit = [&](std::int64_t count) {
     for (std::int64_t i = 0; i < count; ++i) {
       const std::size_t log = random() % next_offsets.size();
-      std::array<char, 16> key{};
-      std::ranges::copy(key_bytes(log), key.begin());
-      std::ranges::copy(key_bytes(next_offsets[log]++), key.begin() + 8);
-      ONCELOG_LOADED(rocksdb_writebatch_put)
-      (batch, key.data(), key.size(), value.data(), value.size());
+      put_in_log(batch, log, next_offsets[log]++, value);
     }
     db->write(batch);
     ONCELOG_LOADED(rocksdb_writebatch_clear)(batch);
   };
   const auto cold_read = [&] {
-    if (arguments.number("cold-read", 0) == 0) return std::string();
+    const std::int64_t count = std::min(arguments.number("cold-read", 0), load.logs);
+    if (count <= 0) return std::string();
     db->flush();
     db.reset();
-    return read_cold_log(arguments.text("dir"), next_offsets.front() * value.size());
+    return read_cold_logs(arguments.text("dir"), next_offsets, value.size(),
+                          static_cast<std::size_t>(count));
   };
   // The third WAL file is the first that can be a recycled one.
   const std::int64_t warm_up_mib = arguments.number("warm-up-mib", 2 * load.journal_bytes >> 20);

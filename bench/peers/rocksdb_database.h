@@ -3,11 +3,13 @@
 
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include <rocksdb/c.h>
 
@@ -30,6 +32,15 @@ inline std::array<char, 8> key_bytes(std::uint64_t key) {
   for (std::size_t i = 0; i < bytes.size(); ++i)
     bytes[i] = static_cast<char>(key >> (56 - 8 * i));
   return bytes;
+}
+
+/// Adds a value under a key that sorts by `log` and then by `offset`.
+inline void put_in_log(rocksdb_writebatch_t* batch, std::uint64_t log, std::uint64_t offset,
+                       std::string_view value) {
+  std::array<char, 16> key{};
+  std::ranges::copy(key_bytes(log), key.begin());
+  std::ranges::copy(key_bytes(offset), key.begin() + 8);
+  ONCELOG_LOADED(rocksdb_writebatch_put)(batch, key.data(), key.size(), value.data(), value.size());
 }
 
 class RocksDb final : public Engine {
@@ -77,17 +88,19 @@ class RocksDb final : public Engine {
     ONCELOG_LOADED(rocksdb_flushoptions_destroy)(waiting);
   }
 
-  /// Reads the values of all keys before `end` and returns their total size.
-  std::uint64_t read_until(const std::array<char, 8>& end) {
+  /// Calls `visit` with the value of each key whose first eight bytes are in [first, end_prefix).
+  template <class Visit>
+  void scan(std::uint64_t first, std::uint64_t end_prefix, const Visit& visit) {
+    const auto begin = key_bytes(first);
+    const auto end = key_bytes(end_prefix);
     rocksdb_readoptions_t* const options = ONCELOG_LOADED(rocksdb_readoptions_create)();
     ONCELOG_LOADED(rocksdb_readoptions_set_iterate_upper_bound)(options, end.data(), end.size());
     rocksdb_iterator_t* const at = ONCELOG_LOADED(rocksdb_create_iterator)(db_, options);
-    std::uint64_t total = 0;
-    ONCELOG_LOADED(rocksdb_iter_seek_to_first)(at);
+    ONCELOG_LOADED(rocksdb_iter_seek)(at, begin.data(), begin.size());
     while (ONCELOG_LOADED(rocksdb_iter_valid)(at) != 0) {
       std::size_t bytes = 0;
-      ONCELOG_LOADED(rocksdb_iter_value)(at, &bytes);
-      total += bytes;
+      const char* const value = ONCELOG_LOADED(rocksdb_iter_value)(at, &bytes);
+      visit(std::string_view(value, bytes));
       ONCELOG_LOADED(rocksdb_iter_next)(at);
     }
     char* error = nullptr;
@@ -95,6 +108,12 @@ class RocksDb final : public Engine {
     check(error);
     ONCELOG_LOADED(rocksdb_iter_destroy)(at);
     ONCELOG_LOADED(rocksdb_readoptions_destroy)(options);
+  }
+
+  /// Scans those values, and returns their total size.
+  std::uint64_t read(std::uint64_t first, std::uint64_t end_prefix) {
+    std::uint64_t total = 0;
+    scan(first, end_prefix, [&](std::string_view value) { total += value.size(); });
     return total;
   }
 

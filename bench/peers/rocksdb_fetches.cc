@@ -101,7 +101,7 @@ void measure_rocksdb_fetches(const baseline::Arguments& arguments) {
     db.commit(0, static_cast<int>(end), batch);
     db.flush();
   }
-  if (kind == "cached") db.read_until(key_bytes(end));
+  if (kind == "cached") db.read(0, end);
 
   std::optional<BatchReader> reader(std::in_place, db, kind, fetch_bytes);
   std::mt19937_64 random(1);

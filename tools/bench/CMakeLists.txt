@@ -62,6 +62,7 @@ add_library(oncelog_bench_commands STATIC
   compare_command.cc
   compare_fetch_latency.cc
   compare_many_logs.cc
+  compare_restart.cc
   coordinator_command.cc
   disk_command.cc
   e2e/endpoint_choice.cc
@@ -83,10 +84,12 @@ add_library(oncelog_bench_commands STATIC
   peers/kafka_peer.cc
   recover_command.cc
   report/limits.cc
+  report/round_figures.cc
   report/sweep.cc
   report_command.cc
   slow_disk_command.cc
   targets/cloud_disk_run.cc
+  targets/restart_run.cc
   targets/target.cc
   targets/targets_append.cc
   targets/targets_cloud_disk.cc

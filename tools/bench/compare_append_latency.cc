@@ -10,6 +10,7 @@
 #include "tools/bench/measure/rounds.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/round_figures.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/bare_device.h"
 #include "tools/common/text.h"
@@ -23,7 +24,11 @@ constexpr std::int64_t kComparedBytesInFlightMax = 32 << 20;
 struct RateEngine {
   std::string name;
   std::function<Result<RunFigures>(const AppendLatencyComparison&)> run;
-  RunFigures medians = {};
+};
+
+struct RateRow {
+  std::string name;
+  RoundFigures figures;
 };
 
 Result<RunFigures> figures_at_rate(const LoadResult& result) {
@@ -67,11 +72,11 @@ Result<RunFigures> peer_at_rate(const PeerEngine& peer, const AppendLatencyCompa
 }
 
 /// By the rule of `LoadResult::overloaded`.
-bool fell_behind(const RateEngine& engine, const LoadTimes& times) {
+bool fell_behind(const RateRow& engine, const LoadTimes& times) {
   LoadResult result;
   result.rate = times.rate;
   result.run_ms = times.run_ms;
-  result.slices = {static_cast<std::uint64_t>(engine.medians.per_second *
+  result.slices = {static_cast<std::uint64_t>(engine.figures.median_of(&RunFigures::per_second) *
                                               static_cast<double>(times.run_ms) / 1000)};
   return result.overloaded();
 }
@@ -80,35 +85,37 @@ const char* strategy_name_of(const AppendWork& work) {
   return work.commit == CommitStrategy::kPerLog ? kPerLogStrategy : kJournalStrategy;
 }
 
-void print_rate_engines(const std::vector<RateEngine>& engines,
+void print_rate_engines(const std::vector<RateRow>& engines,
                         const AppendLatencyComparison& comparison) {
   const LoadTimes& times = comparison.times;
   const AppendWork& work = comparison.work;
-  print_line("{} durable appends of {} x {} bytes per second, for {}; medians of {}\n", times.rate,
-             work.records, work.record_bytes, times_text(times),
-             count_text(comparison.rounds, "run"));
-  print_line("{:<12} {:>12} {:>10} {:>10}", "", "completed/s", "50 %, µs", "99 %, µs");
+  print_line("{} durable appends of {} x {} bytes per second, for {}; {}", times.rate, work.records,
+             work.record_bytes, times_text(times), rounds_caption(comparison.rounds));
+  Table table;
+  table.push_back({"", "completed/s", "50 %, µs", "99 %, µs"});
   const double samples = static_cast<double>(times.rate * times.run_ms) / 1000;
-  for (const RateEngine& engine : engines) {
-    print_line("{:<12} {:>12.0f} {:>10} {:>10}{}", engine.name, engine.medians.per_second,
-               micros_cell(engine.medians.p50_us, kP50, samples),
-               micros_cell(engine.medians.p99_us, kP99, samples),
-               fell_behind(engine, times) ? "  (overloaded)" : "");
+  for (const RateRow& engine : engines) {
+    table.push_back({engine.name + (fell_behind(engine, times) ? " (overloaded)" : ""),
+                     engine.figures.cell(&RunFigures::per_second, 0),
+                     engine.figures.latency_cell(&RunFigures::p50_us, kP50, samples),
+                     engine.figures.latency_cell(&RunFigures::p99_us, kP99, samples)});
   }
+  print_table(table);
   print_line("oncelog's commit strategy: {}; logs: {}", strategy_name_of(work), work.partitions);
 }
 
-Json rate_engines_json(const std::vector<RateEngine>& engines,
+Json rate_engines_json(const std::vector<RateRow>& engines,
                        const AppendLatencyComparison& comparison) {
   Json rows = Json::array();
-  for (const RateEngine& engine : engines) {
-    rows.push(Json::object({{"name", engine.name},
-                            {"per_second", engine.medians.per_second},
-                            {"p50_us", engine.medians.p50_us},
-                            {"p90_us", engine.medians.p90_us},
-                            {"p99_us", engine.medians.p99_us},
-                            {"p99_9_us", engine.medians.p99_9_us},
-                            {"overloaded", fell_behind(engine, comparison.times)}}));
+  for (const RateRow& engine : engines) {
+    Json row = Json::object({{"name", engine.name}});
+    engine.figures.add_to(row, "per_second", &RunFigures::per_second);
+    engine.figures.add_to(row, "p50_us", &RunFigures::p50_us);
+    engine.figures.add_to(row, "p90_us", &RunFigures::p90_us);
+    engine.figures.add_to(row, "p99_us", &RunFigures::p99_us);
+    engine.figures.add_to(row, "p99_9_us", &RunFigures::p99_9_us);
+    row.set("overloaded", fell_behind(engine, comparison.times));
+    rows.push(std::move(row));
   }
   return Json::object({{"command", "compare"},
                        {"workload", "append"},
@@ -156,18 +163,20 @@ Status compare_append_latency(const AppendLatencyComparison& comparison) {
   };
   ONCELOG_TRY_ASSIGN(const auto runs,
                      run_interleaved<RunFigures>(engines.size(), comparison.rounds, run));
+  std::vector<RateRow> rows;
+  rows.reserve(engines.size());
   for (std::size_t i = 0; i < engines.size(); ++i)
-    engines[i].medians = median_figures(runs[i]);
+    rows.push_back({engines[i].name, RoundFigures(runs[i])});
 
   const auto environment = Environment::of_directory(comparison.directory);
   if (comparison.json) {
-    Json summary = rate_engines_json(engines, comparison);
+    Json summary = rate_engines_json(rows, comparison);
     summary.set("missing", Json::array_of(missing));
     print_line("{}", to_text(environment.added_to(std::move(summary))));
     return {};
   }
   environment.print();
-  print_rate_engines(engines, comparison);
+  print_rate_engines(rows, comparison);
   for (const std::string& line : missing)
     print_line("{}", line);
   return {};

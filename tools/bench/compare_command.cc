@@ -11,6 +11,7 @@
 #include "tools/bench/compare_append_latency.h"
 #include "tools/bench/compare_fetch_latency.h"
 #include "tools/bench/compare_many_logs.h"
+#include "tools/bench/compare_restart.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
 #include "tools/bench/measure/rounds.h"
@@ -19,6 +20,7 @@
 #include "tools/bench/peers/kafka_peer.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/round_figures.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/compare_reads.h"
 #include "tools/bench/workloads/copy_job.h"
@@ -38,8 +40,9 @@ struct ManyLogsArguments {
   std::string only;
   std::string raft_engine;
 
-  bool any() const {
-    return logs || in_flight || journal_mib || warm_up_mib || cold_read || !only.empty() ||
+  bool any() const { return logs || any_but_logs(); }
+  bool any_but_logs() const {
+    return in_flight || journal_mib || warm_up_mib || cold_read || !only.empty() ||
            !raft_engine.empty();
   }
 };
@@ -71,6 +74,7 @@ struct CompareArguments {
   bench::FillShape shape() const { return {log_mib << 20, records, record_bytes}; }
 };
 
+using bench::RoundFigures;
 using bench::RunFigures;
 
 struct Contender {
@@ -194,13 +198,13 @@ std::vector<Contender> contenders(const CompareArguments& arguments,
 }
 
 struct EngineComparison {
-  std::vector<std::pair<std::string, RunFigures>> engines;
+  std::vector<std::pair<std::string, RoundFigures>> engines;
   std::vector<std::string> missing;
   std::string kafka_version;
 
-  double ratio(const RunFigures& figures) const {
-    const double base = engines.front().second.per_second;
-    return base > 0 ? figures.per_second / base : 0;
+  double ratio(const RoundFigures& figures) const {
+    const double base = engines.front().second.median_of(&RunFigures::per_second);
+    return base > 0 ? figures.median_of(&RunFigures::per_second) / base : 0;
   }
 };
 
@@ -232,42 +236,47 @@ Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const auto runs,
                      bench::run_interleaved<RunFigures>(all.size(), arguments.rounds, run));
   for (std::size_t i = 0; i < all.size(); ++i)
-    result.engines.emplace_back(all[i].name, median_figures(runs[i]));
+    result.engines.emplace_back(all[i].name, RoundFigures(runs[i]));
   return result;
 }
 
-void print_engines(const EngineComparison& result, const CompareArguments& arguments) {
+/// Prints the line that describes the workload, and returns the header of its table.
+std::vector<std::string> introduce_engines(const CompareArguments& arguments) {
+  const std::string rounds = bench::rounds_caption(arguments.rounds);
   if (arguments.reads()) {
-    print_line("{} of {} MiB in batches of {} x {} bytes; medians of {} runs\n", arguments.workload,
-               arguments.log_mib, arguments.records, arguments.record_bytes, arguments.rounds);
-    print_line("{:<10} {:>12} {:>12}", "", "MB/s", "of oncelog");
-  } else if (arguments.is_job()) {
-    print_line(
-        "each transaction copies {} x {} bytes of {} MiB and stores its position; medians of {} "
-        "runs\n",
-        arguments.records, arguments.record_bytes, arguments.log_mib, arguments.rounds);
-    print_line("{:<10} {:>12} {:>12} {:>10} {:>10}", "", "records/s", "of oncelog", "50 %, µs",
-               "99 %, µs");
-  } else {
-    const bool durable = arguments.is_durable_append();
-    print_line("{} threads, each commits {} x {} bytes {} and waits; medians of {} runs\n",
-               arguments.threads, arguments.records, arguments.record_bytes,
-               durable ? "durably" : "to the page cache", arguments.rounds);
-    print_line("{:<10} {:>12} {:>12} {:>10} {:>10}", "", "commits/s",
-               durable ? "of raw log" : "of oncelog", "50 %, µs", "99 %, µs");
+    print_line("{} of {} MiB in batches of {} x {} bytes; {}", arguments.workload,
+               arguments.log_mib, arguments.records, arguments.record_bytes, rounds);
+    return {"", "MB/s", "of oncelog"};
   }
+  if (arguments.is_job()) {
+    print_line("each transaction copies {} x {} bytes of {} MiB and stores its position; {}",
+               arguments.records, arguments.record_bytes, arguments.log_mib, rounds);
+    return {"", "records/s", "of oncelog", "50 %, µs", "99 %, µs"};
+  }
+  const bool durable = arguments.is_durable_append();
+  print_line("{} threads, each commits {} x {} bytes {} and waits; {}", arguments.threads,
+             arguments.records, arguments.record_bytes, durable ? "durably" : "to the page cache",
+             rounds);
+  return {"", "commits/s", durable ? "of raw log" : "of oncelog", "50 %, µs", "99 %, µs"};
+}
+
+void print_engines(const EngineComparison& result, const CompareArguments& arguments) {
+  bench::Table table;
+  table.push_back(introduce_engines(arguments));
   for (const auto& [name, figures] : result.engines) {
-    const double samples = figures.per_second * static_cast<double>(arguments.run_ms) / 1000 /
+    table.push_back(
+        {name, figures.cell(&RunFigures::per_second, 0), text("{:.2f}", result.ratio(figures))});
+    if (arguments.reads()) continue;
+    const double samples = figures.median_of(&RunFigures::per_second) *
+                           static_cast<double>(arguments.run_ms) / 1000 /
                            static_cast<double>(arguments.is_job() ? arguments.records : 1);
-    print_line("{:<10} {:>12.0f} {:>12.2f}{}", name, figures.per_second, result.ratio(figures),
-               arguments.reads() ? ""
-                                 : text(" {:>10} {:>10}",
-                                        bench::micros_cell(figures.p50_us, bench::kP50, samples),
-                                        bench::micros_cell(figures.p99_us, bench::kP99, samples)));
+    table.back().push_back(figures.latency_cell(&RunFigures::p50_us, bench::kP50, samples));
+    table.back().push_back(figures.latency_cell(&RunFigures::p99_us, bench::kP99, samples));
   }
+  bench::print_table(table);
   if (arguments.keys > 0) {
-    print_line("each record also raises one of {} counts, which oncelog restores in {:.0f} ms",
-               arguments.keys, result.engines.front().second.read_ms);
+    print_line("each record also raises one of {} counts, which oncelog restores in {} ms",
+               arguments.keys, result.engines.front().second.cell(&RunFigures::read_ms, 0));
   }
   print_line("oncelog's commit strategy: {}", arguments.commit);
   if (!result.kafka_version.empty()) print_line("Kafka version: {}", result.kafka_version);
@@ -279,11 +288,12 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
   Json::Array rows;
   for (const auto& [name, figures] : result.engines) {
     Json& row = rows.emplace_back(Json::object({{"name", name}}));
-    row.set(arguments.reads() ? "mb_per_second" : "per_second", figures.per_second);
+    figures.add_to(row, arguments.reads() ? "mb_per_second" : "per_second",
+                   &RunFigures::per_second);
     row.set(arguments.is_durable_append() ? "of_raw_log" : "of_oncelog", result.ratio(figures));
     if (arguments.reads()) continue;
-    row.set("p50_us", figures.p50_us);
-    row.set("p99_us", figures.p99_us);
+    figures.add_to(row, "p50_us", &RunFigures::p50_us);
+    figures.add_to(row, "p99_us", &RunFigures::p99_us);
   }
   Json summary = Json::object({{"command", "compare"},
                                {"workload", arguments.workload},
@@ -297,7 +307,7 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
   if (arguments.reads() || arguments.is_job()) summary.set("log_mib", arguments.log_mib);
   if (arguments.keys > 0) {
     summary.set("keys", arguments.keys);
-    summary.set("restore_ms", result.engines.front().second.read_ms);
+    result.engines.front().second.add_to(summary, "restore_ms", &RunFigures::read_ms);
   }
   if (!result.kafka_version.empty()) summary.set("kafka_version", result.kafka_version);
   return summary;
@@ -336,10 +346,8 @@ Status run_many_logs(const CompareArguments& arguments) {
 }
 
 Status run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
-  ManyLogsArguments others = arguments.many_logs;
-  others.logs.reset();
-  if (!arguments.is_durable_append() || arguments.threads != 1 || others.any() ||
-      !arguments.kafka_class_path.empty()) {
+  if (!arguments.is_durable_append() || arguments.threads != 1 ||
+      arguments.many_logs.any_but_logs() || !arguments.kafka_class_path.empty()) {
     return make_error(ErrorCode::kInvalidArgument,
                       "--rate needs the append workload, without --threads, --kafka-classpath or "
                       "any many-logs option except --logs");
@@ -355,6 +363,19 @@ Status run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
        .json = arguments.json});
 }
 
+Status run_restarts(const CompareArguments& arguments) {
+  if (arguments.threads != 1 || arguments.records != 1 || arguments.record_bytes != 1024 ||
+      arguments.given_log_mib || arguments.many_logs.any_but_logs() ||
+      !arguments.kafka_class_path.empty() || arguments.commit != bench::kJournalStrategy) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the restart workload takes only --logs, --ms, --rounds and --json");
+  }
+  return bench::compare_restart({.logs = arguments.many_logs.logs.value_or(1024),
+                                 .fill_ms = arguments.given_run_ms.value_or(30'000),
+                                 .rounds = arguments.given_rounds.value_or(3),
+                                 .json = arguments.json});
+}
+
 int run_compare(CompareArguments& arguments) {
   if (arguments.keys > 0 && !arguments.is_job())
     return fail(make_error(ErrorCode::kInvalidArgument, "--keys needs --workload job"));
@@ -366,6 +387,10 @@ int run_compare(CompareArguments& arguments) {
   if (arguments.rate || arguments.workload == "many-logs") {
     const Status compared =
         arguments.rate ? run_at_rate(arguments, *arguments.rate) : run_many_logs(arguments);
+    return compared.ok() ? kExitFine : fail(compared.error());
+  }
+  if (arguments.workload == "restart") {
+    const Status compared = run_restarts(arguments);
     return compared.ok() ? kExitFine : fail(compared.error());
   }
   if (arguments.many_logs.any()) {
@@ -402,31 +427,35 @@ int run_compare(CompareArguments& arguments) {
   return kExitFine;
 }
 
+constexpr const char* kCompareDescription =
+    "Compare oncelog with a raw log, RocksDB, SQLite, raft-engine and Kafka's log.\n"
+    "The raw log has no format, checksum or index and shows the limit of the disk.\n"
+    "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
+    "are installed. Kafka (flush.messages=1 for durable appends) runs\n"
+    "with --kafka-classpath. Runs are interleaved, and each median has its range.\n"
+    "The many-logs workload makes durable appends to random logs from one event loop.\n"
+    "It runs both commit strategies, one bare journal write and flush per group (the\n"
+    "limit), and RocksDB and raft-engine with one synced write batch per group.\n"
+    "The job workload copies records exactly once with a Consumer and a Producer, and\n"
+    "between two tables of SQLite.\n"
+    "The fetch-latency workload times tailing, cached, cold and read_committed fetches\n"
+    "on oncelog, RocksDB and Kafka.\n"
+    "The restart workload times the start of oncelog and RocksDB after a power loss. It\n"
+    "mounts its own simulated cloud volume instead of using --dir, and requires root.";
+
 }  // namespace
 
 void add_bench_compare(Command& bench) {
   const auto arguments = std::make_shared<CompareArguments>();
   ManyLogsArguments& many_logs = arguments->many_logs;
-  Command command = bench.add(
-      "compare",
-      "Compare oncelog with a raw log, RocksDB, SQLite, raft-engine and Kafka's log.\n"
-      "The raw log has no format, checksum or index and shows the limit of the disk.\n"
-      "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
-      "are installed. Kafka (flush.messages=1 for durable appends) runs\n"
-      "with --kafka-classpath. Runs are interleaved.\n"
-      "The many-logs workload makes durable appends to random logs from one event loop.\n"
-      "It runs both commit strategies, one bare journal write and flush per group (the\n"
-      "limit), and RocksDB and raft-engine with one synced write batch per group.\n"
-      "The job workload copies records exactly once with a Consumer and a Producer, and\n"
-      "between two tables of SQLite.\n"
-      "The fetch-latency workload times tailing, cached, cold and read_committed fetches\n"
-      "on oncelog, RocksDB and Kafka.",
-      "oncelog bench compare --threads 64 --dir /var/tmp");
+  Command command = bench.add("compare", kCompareDescription,
+                              "oncelog bench compare --threads 64 --dir /var/tmp");
   bench::add_commit_option(command, arguments->commit);
   command
       .choice(
           "--workload", arguments->workload,
-          {"append", "buffered-append", "fetch", "recovery", "many-logs", "job", "fetch-latency"},
+          {"append", "buffered-append", "fetch", "recovery", "many-logs", "job", "fetch-latency",
+           "restart"},
           "append, many-logs and job are durable; buffered-append, fetch and recovery run only on "
           "oncelog and Kafka")
       .text("--kafka-classpath", arguments->kafka_class_path,
@@ -447,11 +476,14 @@ void add_bench_compare(Command& bench) {
       .number("--records", arguments->records, "records per commit", 1, 10'000)
       .number("--keys", arguments->keys, "job: also keep counts for this many keys", 0, 10'000'000)
       .number("--ms", arguments->given_run_ms,
-              "milliseconds per run (default 1000; many-logs: 2000; --rate: 5000)", 10, 3'600'000)
+              "milliseconds per run (default 1000; many-logs: 2000; --rate: 5000), or of appends "
+              "before a restart (30000)",
+              10, 3'600'000)
       .number("--rounds", arguments->given_rounds,
-              "runs per engine (default 5; many-logs and --rate: 3)", 1, 1000)
+              "runs per engine (default 5; many-logs, restart and --rate: 3)", 1, 1000)
       .number("--logs", many_logs.logs,
-              "many-logs: number of logs (default: 1, 64 and 1024; with --rate: 1)", 1, 100'000)
+              "many-logs: number of logs (default: 1, 64 and 1024; with --rate: 1; restart: 1024)",
+              1, 100'000)
       .number("--in-flight", many_logs.in_flight, "many-logs: concurrent appends (default 64)", 1,
               4096)
       .number("--journal-mib", many_logs.journal_mib,
@@ -461,7 +493,8 @@ void add_bench_compare(Command& bench) {
               "many-logs: data that each engine appends first, in place of its own warm-up", 1,
               1 << 20)
       .flag("--cold-read", many_logs.cold_read,
-            "many-logs: after each engine's run, time the read of one whole, uncached log")
+            "many-logs: after each engine's run, time the read of up to 128 whole, uncached logs, "
+            "and that of the first by itself")
       .text("--only", many_logs.only,
             "many-logs: contenders to run, of limit,journal,per-log,rocksdb,raft-engine,two-copy")
       .text("--raft-engine", many_logs.raft_engine,

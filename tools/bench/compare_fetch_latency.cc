@@ -12,6 +12,7 @@
 #include "tools/bench/peers/kafka_peer.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/round_figures.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
 
@@ -41,7 +42,7 @@ struct FetchEngine {
 struct FetchRow {
   FetchKind kind = FetchKind::kCached;
   std::string engine;
-  RunFigures figures;
+  RoundFigures figures;
 };
 
 Result<RunFigures> time_rocksdb_fetches(const std::string& directory, const TimedFetches& work,
@@ -98,37 +99,39 @@ Result<std::vector<FetchRow>> measure_fetch_rows(const std::vector<FetchEngine>&
     ONCELOG_TRY_ASSIGN(const auto runs,
                        run_interleaved<RunFigures>(engines.size(), comparison.rounds, run));
     for (std::size_t i = 0; i < engines.size(); ++i)
-      rows.push_back({kind, engines[i].name, median_figures(runs[i])});
+      rows.push_back({kind, engines[i].name, RoundFigures(runs[i])});
   }
   return rows;
 }
 
 void print_fetch_rows(const std::vector<FetchRow>& rows, const FetchLatencyComparison& comparison) {
   const FillShape& shape = comparison.work.shape;
-  print_line("fetches of {} KiB from {} MiB in batches of {} x {} bytes; medians of {} runs\n",
+  print_line("fetches of {} KiB from {} MiB in batches of {} x {} bytes; {}",
              kTimedFetchBytes >> 10, shape.bytes >> 20, shape.records, shape.value_bytes,
-             comparison.rounds);
-  print_line("{:<20} {:>10} {:>10} {:>15} {:>16}", "", "50 %, µs", "99 %, µs", "bytes returned",
-             "device bytes");
+             rounds_caption(comparison.rounds));
+  Table table;
+  table.push_back({"", "50 %, µs", "99 %, µs", "bytes returned", "device bytes"});
   for (const auto& [kind, engine, figures] : rows) {
-    const double samples = figures.per_second * static_cast<double>(comparison.work.run_ms) / 1000;
-    print_line("{:<10} {:<9} {:>10} {:>10} {:>15.0f} {:>16.0f}", fetch_name(kind), engine,
-               micros_cell(figures.p50_us, kP50, samples),
-               micros_cell(figures.p99_us, kP99, samples), figures.read_bytes,
-               figures.read_device_bytes);
+    const double samples = figures.median_of(&RunFigures::per_second) *
+                           static_cast<double>(comparison.work.run_ms) / 1000;
+    table.push_back({text("{:<10} {}", fetch_name(kind), engine),
+                     figures.latency_cell(&RunFigures::p50_us, kP50, samples),
+                     figures.latency_cell(&RunFigures::p99_us, kP99, samples),
+                     figures.cell(&RunFigures::read_bytes, 0),
+                     figures.cell(&RunFigures::read_device_bytes, 0)});
   }
+  print_table(table);
   print_line("A dash marks a percentile with too few samples; raise --ms.");
 }
 
 Json fetch_rows_json(const std::vector<FetchRow>& rows, const FetchLatencyComparison& comparison) {
   Json::Array engines;
   for (const auto& [kind, engine, figures] : rows) {
-    engines.push_back(Json::object({{"fetch", fetch_name(kind)},
-                                    {"name", engine},
-                                    {"p50_us", figures.p50_us},
-                                    {"p99_us", figures.p99_us},
-                                    {"read_bytes", figures.read_bytes},
-                                    {"read_device_bytes", figures.read_device_bytes}}));
+    Json& row = engines.emplace_back(Json::object({{"fetch", fetch_name(kind)}, {"name", engine}}));
+    figures.add_to(row, "p50_us", &RunFigures::p50_us);
+    figures.add_to(row, "p99_us", &RunFigures::p99_us);
+    figures.add_to(row, "read_bytes", &RunFigures::read_bytes);
+    figures.add_to(row, "read_device_bytes", &RunFigures::read_device_bytes);
   }
   const FillShape& shape = comparison.work.shape;
   return Json::object({{"command", "compare"},

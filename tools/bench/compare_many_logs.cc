@@ -11,6 +11,7 @@
 #include "tools/bench/peers/group_peers.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/round_figures.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -33,11 +34,17 @@ struct ContenderChoice {
   std::vector<std::string> missing;
 };
 
-/// A contender's medians, with the smallest journal size and lap count among its runs.
+/// A contender's rounds, with the smallest of each of their figures about the journal.
 struct ContenderRow {
   std::string id;
   std::string name;
-  ManyLogsRun summary;
+  RoundFigures figures;
+  std::int64_t journal_bytes = 0;
+  double journal_laps = 0;
+  double journals_appended = 0;
+
+  double per_second() const { return figures.median_of(&RunFigures::per_second); }
+  bool has_cold_read() const { return figures.median_of(&RunFigures::read_ms) > 0; }
 };
 
 Result<ManyLogsRun> as_run(const Result<RunFigures>& figures) {
@@ -107,18 +114,19 @@ Result<ContenderChoice> choose_contenders(const ManyLogsComparison& comparison) 
   return choice;
 }
 
-ManyLogsRun summarize_runs(const std::vector<ManyLogsRun>& runs) {
-  ManyLogsRun summary = runs.front();
+ContenderRow summarize_runs(const ManyLogsContender& contender,
+                            const std::vector<ManyLogsRun>& runs) {
   std::vector<RunFigures> figures;
   figures.reserve(runs.size());
-  for (const ManyLogsRun& run : runs) {
+  for (const ManyLogsRun& run : runs)
     figures.push_back(run.figures);
-    summary.journal_bytes = std::min(summary.journal_bytes, run.journal_bytes);
-    summary.journal_laps = std::min(summary.journal_laps, run.journal_laps);
-    summary.journals_appended = std::min(summary.journals_appended, run.journals_appended);
-  }
-  summary.figures = median_figures(figures);
-  return summary;
+  const auto smallest = [&](auto member) { return std::ranges::min(runs, {}, member).*member; };
+  return {contender.id,
+          contender.name,
+          RoundFigures(std::move(figures)),
+          smallest(&ManyLogsRun::journal_bytes),
+          smallest(&ManyLogsRun::journal_laps),
+          smallest(&ManyLogsRun::journals_appended)};
 }
 
 Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsContender>& contenders,
@@ -131,7 +139,7 @@ Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsConte
   std::vector<ContenderRow> rows;
   rows.reserve(contenders.size());
   for (std::size_t i = 0; i < contenders.size(); ++i)
-    rows.push_back({contenders[i].id, contenders[i].name, summarize_runs(runs[i])});
+    rows.push_back(summarize_runs(contenders[i], runs[i]));
   return rows;
 }
 
@@ -139,7 +147,7 @@ Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsConte
 double ratio_to(const ContenderRow& row, const std::vector<ContenderRow>& rows,
                 std::string_view id) {
   for (const ContenderRow& base : rows) {
-    if (base.id == id) return row.summary.figures.per_second / base.summary.figures.per_second;
+    if (base.id == id) return row.per_second() / base.per_second();
   }
   return 0;
 }
@@ -150,44 +158,59 @@ std::vector<std::string> journal_warnings(const std::vector<ContenderRow>& rows,
   std::vector<std::string> warnings;
   for (const ContenderRow& row : rows) {
     if (row.id != kJournalStrategy) continue;
-    if (row.summary.journal_bytes < work.journal_mib << 20) {
+    if (row.journal_bytes < work.journal_mib << 20) {
       warnings.push_back(text("the warm-up grew the journal to only {} of {} MiB",
-                              row.summary.journal_bytes >> 20, work.journal_mib));
+                              row.journal_bytes >> 20, work.journal_mib));
     }
     // At most one journal of writes is deferred, however many appends have bypassed it.
-    if (std::max(row.summary.journal_laps, row.summary.journals_appended) < kJournalLapsMin) {
+    if (std::max(row.journal_laps, row.journals_appended) < kJournalLapsMin) {
       warnings.push_back(text(
           "a run covered only {:.1f} laps of the journal, so deferred work may be missing; raise "
           "--ms or lower --journal-mib",
-          row.summary.journal_laps));
+          row.journal_laps));
     }
   }
   return warnings;
 }
 
+void print_cold_reads(const std::vector<ContenderRow>& rows) {
+  Table table;
+  table.push_back({"cold read", "ms", "bytes", "bytes from the device"});
+  for (const ContenderRow& row : rows) {
+    if (!row.has_cold_read()) continue;
+    const RoundFigures& figures = row.figures;
+    table.push_back({row.name + ", first log", figures.cell(&RunFigures::read_ms, 1),
+                     figures.cell(&RunFigures::read_bytes, 0),
+                     figures.cell(&RunFigures::read_device_bytes, 0)});
+    const double logs = figures.median_of(&RunFigures::cold_logs);
+    if (logs < 2) continue;
+    table.push_back({text("{}, {:.0f} logs", row.name, logs), figures.cell(&RunFigures::cold_ms, 1),
+                     figures.cell(&RunFigures::cold_bytes, 0),
+                     figures.cell(&RunFigures::cold_device_bytes, 0)});
+  }
+  if (table.size() > 1) print_table(table);
+}
+
 void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
-  print_line("\n{:<18} {:>10} {:>9} {:>12} {:>11} {:>9} {:>9} {:>8} {:>6}",
-             text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "of limit",
-             "of two-copy", "of RocksDB", "p50, µs", "p99, µs", "CPU, µs", "laps");
+  Table table;
+  table.push_back({text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "of limit",
+                   "of two-copy", "of RocksDB", "p50, µs", "p99, µs", "CPU, µs", "laps"});
   for (const ContenderRow& row : rows) {
     const auto ratio = [&](std::string_view id) {
       const double value = ratio_to(row, rows, id);
       return value > 0 ? text("{:.2f}", value) : std::string("-");
     };
-    const RunFigures& figures = row.summary.figures;
-    const double samples = figures.per_second * static_cast<double>(work.run_ms) / 1000;
-    print_line("{:<18} {:>10.0f} {:>9} {:>12} {:>11} {:>9} {:>9} {:>8.2f}{}", row.name,
-               figures.per_second, ratio(kLimitId), ratio(kTwoCopyId), ratio(kRocksDb.mode),
-               micros_cell(figures.p50_us, kP50, samples),
-               micros_cell(figures.p99_us, kP99, samples), figures.cpu_us,
-               row.id == kJournalStrategy ? text(" {:>6.1f}", row.summary.journal_laps) : "");
+    const RoundFigures& figures = row.figures;
+    const double samples = row.per_second() * static_cast<double>(work.run_ms) / 1000;
+    table.push_back({row.name, figures.cell(&RunFigures::per_second, 0), ratio(kLimitId),
+                     ratio(kTwoCopyId), ratio(kRocksDb.mode),
+                     figures.latency_cell(&RunFigures::p50_us, kP50, samples),
+                     figures.latency_cell(&RunFigures::p99_us, kP99, samples),
+                     figures.cell(&RunFigures::cpu_us, 2)});
+    if (row.id == kJournalStrategy) table.back().push_back(text("{:.1f}", row.journal_laps));
   }
-  for (const ContenderRow& row : rows) {
-    const RunFigures& figures = row.summary.figures;
-    if (figures.read_ms == 0) continue;
-    print_line("{}: cold read of one log, {:.0f} bytes in {:.1f} ms; {:.0f} bytes from the device",
-               row.name, figures.read_bytes, figures.read_ms, figures.read_device_bytes);
-  }
+  print_table(table);
+  print_cold_reads(rows);
   for (const std::string& warning : journal_warnings(rows, work))
     print_line("WARNING: {}", warning);
 }
@@ -199,24 +222,31 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
       const double value = ratio_to(row, rows, id);
       return value > 0 ? Json(value) : Json();
     };
-    const RunFigures& figures = row.summary.figures;
-    Json& engine = engines.emplace_back(Json::object({{"name", row.name},
-                                                      {"per_second", figures.per_second},
-                                                      {"of_limit", ratio(kLimitId)},
-                                                      {"of_two_copy", ratio(kTwoCopyId)},
-                                                      {"of_rocksdb", ratio(kRocksDb.mode)},
-                                                      {"p50_us", figures.p50_us},
-                                                      {"p99_us", figures.p99_us},
-                                                      {"cpu_us", figures.cpu_us}}));
-    if (figures.read_ms > 0) {
-      engine.set("read_ms", figures.read_ms);
-      engine.set("read_bytes", figures.read_bytes);
-      engine.set("read_device_bytes", figures.read_device_bytes);
+    const RoundFigures& figures = row.figures;
+    Json& engine = engines.emplace_back(Json::object({{"name", row.name}}));
+    figures.add_to(engine, "per_second", &RunFigures::per_second);
+    engine.set("of_limit", ratio(kLimitId));
+    engine.set("of_two_copy", ratio(kTwoCopyId));
+    engine.set("of_rocksdb", ratio(kRocksDb.mode));
+    figures.add_to(engine, "p50_us", &RunFigures::p50_us);
+    figures.add_to(engine, "p99_us", &RunFigures::p99_us);
+    figures.add_to(engine, "cpu_us", &RunFigures::cpu_us);
+    if (row.has_cold_read()) {
+      figures.add_to(engine, "read_ms", &RunFigures::read_ms);
+      figures.add_to(engine, "read_bytes", &RunFigures::read_bytes);
+      figures.add_to(engine, "read_device_bytes", &RunFigures::read_device_bytes);
+    }
+    // An oncelog-raft-engine of release 0.1.8 or earlier reads only one log.
+    if (const double logs = figures.median_of(&RunFigures::cold_logs); logs > 0) {
+      engine.set("cold_logs", static_cast<std::int64_t>(logs));
+      figures.add_to(engine, "cold_ms", &RunFigures::cold_ms);
+      figures.add_to(engine, "cold_bytes", &RunFigures::cold_bytes);
+      figures.add_to(engine, "cold_device_bytes", &RunFigures::cold_device_bytes);
     }
     if (row.id == kJournalStrategy || row.id == kPerLogStrategy) engine.set("commit", row.id);
     if (row.id != kJournalStrategy) continue;
-    engine.set("journal_bytes", row.summary.journal_bytes);
-    engine.set("journal_laps", row.summary.journal_laps);
+    engine.set("journal_bytes", row.journal_bytes);
+    engine.set("journal_laps", row.journal_laps);
   }
   return Json::object({{"logs", work.logs},
                        {"engines", std::move(engines)},
@@ -237,7 +267,7 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
         "durable appends of {} x {} bytes to random logs, {} in flight; {}", work.records,
         work.record_bytes, work.in_flight,
         work.journal_mib > 0 ? text("journal of {} MiB", work.journal_mib) : "default options");
-    print_line("medians of {} runs of {} ms; CPU time is per append", comparison.rounds,
+    print_line("{} of {} ms; CPU time is per append", rounds_caption(comparison.rounds),
                work.run_ms);
     for (const std::string& line : choice.missing)
       print_line("{}", line);

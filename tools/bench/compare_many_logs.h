@@ -21,7 +21,7 @@ struct ManyLogsComparison {
   bool json = false;
 };
 
-/// Runs the contenders interleaved and prints their medians.
+/// Runs the contenders interleaved and prints their medians and ranges.
 Status compare_many_logs(const ManyLogsComparison& comparison);
 
 }  // namespace oncelog::tools::bench

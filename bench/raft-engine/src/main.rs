@@ -16,7 +16,7 @@ use raft_engine::{Config, Engine, LogBatch, MessageExt, ReadableSize};
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 const USAGE: &str = "usage: oncelog-raft-engine --dir D --logs N --group N --bytes N --ms N \
-                     --journal-mib N --prefill-mib N [--warm-up-mib N] [--cold-read 1]";
+                     --journal-mib N --prefill-mib N [--warm-up-mib N] [--cold-read LOGS]";
 const INDEX_BYTES: usize = 8;
 
 /// An entry is a byte string that starts with its index.
@@ -123,24 +123,47 @@ impl Writer {
         Ok(())
     }
 
-    /// Reads all of the first log from the device, and returns the figures as JSON members.
-    fn read_cold_log(&self, dir: &str) -> Outcome<String> {
+    /// Evicts the files once, reads `count` evenly spaced logs, and returns the figures as JSON
+    /// members. An entry is read with its whole `LogBatch`, so later logs find theirs cached.
+    fn read_cold_logs(&self, dir: &str, count: usize) -> Outcome<String> {
+        let count = count.min(self.last_indexes.len());
         sync_and_evict(dir)?;
-        let (count, mut entries) = (self.last_indexes[0], Vec::new());
         let device_bytes = device_bytes_read();
         let begin = Instant::now();
-        self.engine
-            .fetch_entries_to::<IndexedBytes>(1, 1, count + 1, None, &mut entries)?;
-        let ms = begin.elapsed().as_secs_f64() * 1e3;
-        let device_bytes = device_bytes_read() - device_bytes;
+        let figures_so_far = |prefix: &str, bytes: usize| {
+            let ms = begin.elapsed().as_secs_f64() * 1e3;
+            let device_bytes = device_bytes_read() - device_bytes;
+            format!(
+                ", \"{prefix}_ms\": {ms:.6}, \"{prefix}_bytes\": {bytes}, \
+                 \"{prefix}_device_bytes\": {device_bytes}"
+            )
+        };
+        let mut bytes = self.read_log(0)?;
+        let first_log = figures_so_far("read", bytes);
+        for i in 1..count {
+            bytes += self.read_log(i * self.last_indexes.len() / count)?;
+        }
+        let all_logs = figures_so_far("cold", bytes);
+        Ok(format!("{first_log}{all_logs}, \"cold_logs\": {count}"))
+    }
+
+    /// Returns the total size of the log's entries.
+    fn read_log(&self, log: usize) -> Outcome<usize> {
+        let (count, mut entries) = (self.last_indexes[log], Vec::new());
+        if count > 0 {
+            let group = log as u64 + 1;
+            self.engine.fetch_entries_to::<IndexedBytes>(
+                group,
+                1,
+                count + 1,
+                None,
+                &mut entries,
+            )?;
+        }
         if entries.len() as u64 != count {
             return Err(format!("read {} of {count} entries", entries.len()).into());
         }
-        let bytes: usize = entries.iter().map(|entry| entry.value.len()).sum();
-        Ok(format!(
-            ", \"read_ms\": {ms:.6}, \"read_bytes\": {bytes}, \
-             \"read_device_bytes\": {device_bytes}"
-        ))
+        Ok(entries.iter().map(|entry| entry.value.len()).sum())
     }
 }
 
@@ -202,7 +225,7 @@ fn run() -> Outcome<()> {
     latencies.sort();
     let [p50, p99] = [50, 99].map(|p| latencies[(latencies.len() - 1) * p / 100].as_micros());
     let read = match options.optional_number("--cold-read")? {
-        Some(_) => writer.read_cold_log(options.text("--dir")?)?,
+        Some(logs) => writer.read_cold_logs(options.text("--dir")?, logs as usize)?,
         None => String::new(),
     };
     println!(

@@ -6,6 +6,7 @@ if(ONCELOG_BUILD_TOOLS)
     broker_command_test.cc
     cold_work_test.cc
     command_test.cc
+    compare_rounds_test.cc
     device_usage_test.cc
     mixed_command_test.cc
     disk_facts_test.cc

@@ -1,8 +1,6 @@
 // The figures by which `bench compare` and the targets compare oncelog with its peers.
 #pragma once
 
-#include <vector>
-
 #include "tools/bench/measure/load.h"
 
 namespace oncelog::tools::bench {
@@ -19,11 +17,15 @@ struct RunFigures {
   // Only in a comparison at a fixed rate.
   double p90_us = 0;
   double p99_9_us = 0;
+  // The totals of a cold read of several logs. The `read_` figures are those of its first log.
+  double cold_logs = 0;
+  double cold_ms = 0;
+  double cold_bytes = 0;
+  double cold_device_bytes = 0;
+  double restart_ms = 0;  ///< only in a comparison of restarts
 };
 
 /// REQUIRES: `result` is from `measure_load`.
 RunFigures figures_of(const LoadResult& result);
-/// The median of each figure. REQUIRES: at least one run.
-RunFigures median_figures(const std::vector<RunFigures>& runs);
 
 }  // namespace oncelog::tools::bench

@@ -87,7 +87,12 @@ RunFigures figures_in(const Json& output) {
           number_in(output, "read_bytes"),
           number_in(output, "read_device_bytes"),
           number_in(output, "p90_us"),
-          number_in(output, "p99_9_us")};
+          number_in(output, "p99_9_us"),
+          number_in(output, "cold_logs"),
+          number_in(output, "cold_ms"),
+          number_in(output, "cold_bytes"),
+          number_in(output, "cold_device_bytes"),
+          number_in(output, "restart_ms")};
 }
 
 Result<double> run_baseline(const std::vector<std::string>& arguments, std::string_view figure) {

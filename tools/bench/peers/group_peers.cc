@@ -30,7 +30,7 @@ std::vector<std::string> with_engine_options(std::vector<std::string> words,
                                              const ManyLogsWork& work) {
   if (work.warm_up_mib > 0)
     words.insert(words.end(), {"--warm-up-mib", std::to_string(work.warm_up_mib)});
-  if (work.cold_read) words.insert(words.end(), {"--cold-read", "1"});
+  if (work.cold_read) words.insert(words.end(), {"--cold-read", std::to_string(work.cold_logs())});
   return words;
 }
 

@@ -63,24 +63,6 @@ std::size_t display_width(std::string_view cell) {
       cell, [](char byte) { return (static_cast<unsigned char>(byte) & 0xc0U) != 0x80U; }));
 }
 
-void print_table(const Table& table) {
-  if (table.empty()) return;
-  std::vector<std::size_t> widths(table.front().size());
-  for (const std::vector<std::string>& row : table) {
-    for (std::size_t i = 0; i < row.size(); ++i)
-      widths[i] = std::max(widths[i], display_width(row[i]));
-  }
-  print_line("");
-  for (const std::vector<std::string>& row : table) {
-    std::string line;
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      const std::string padding(widths[i] - display_width(row[i]), ' ');
-      line += i == 0 ? text("{}{}", row[i], padding) : text("  {}{}", padding, row[i]);
-    }
-    print_line("{}", line);
-  }
-}
-
 }  // namespace
 
 std::string times_text(const LoadTimes& times) {
@@ -100,11 +82,6 @@ std::string duration_text(double microseconds) {
 
 std::string offered_text(const Series& series) {
   return series.rate > 0 ? text("{}", series.rate) : "closed loop";
-}
-
-std::string micros_cell(double microseconds, std::size_t percentile, double samples) {
-  if (samples < static_cast<double>(kPercentiles[percentile].samples_min)) return "-";
-  return text("{:.1f}", microseconds);
 }
 
 double Step::p50_us() const {
@@ -234,6 +211,24 @@ std::vector<std::string> warnings_of(const Report& report) {
       warnings.push_back(text("{}: no operation was measured; run for longer.", series.name));
   }
   return warnings;
+}
+
+void print_table(const Table& table) {
+  if (table.empty()) return;
+  std::vector<std::size_t> widths(table.front().size());
+  for (const std::vector<std::string>& row : table) {
+    for (std::size_t i = 0; i < row.size(); ++i)
+      widths[i] = std::max(widths[i], display_width(row[i]));
+  }
+  print_line("");
+  for (const std::vector<std::string>& row : table) {
+    std::string line;
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      const std::string padding(widths[i] - display_width(row[i]), ' ');
+      line += i == 0 ? text("{}{}", row[i], padding) : text("  {}{}", padding, row[i]);
+    }
+    print_line("{}", line);
+  }
 }
 
 void print_report(const Report& report) {

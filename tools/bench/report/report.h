@@ -21,8 +21,6 @@ std::string times_text(const LoadTimes& times);
 std::string duration_text(double microseconds);
 /// The series' rate, or "closed loop".
 std::string offered_text(const Series& series);
-/// `kPercentiles[percentile]` as a bare number for a table, or "-" if `samples` are too few.
-std::string micros_cell(double microseconds, std::size_t percentile, double samples);
 
 /// One step of an operation.
 struct Step {
@@ -70,6 +68,8 @@ std::string omission_note(const std::vector<Series>& all);
 /// schedule.
 std::vector<std::string> warnings_of(const Report& report);
 
+/// Prints an empty line and the aligned rows; nothing if the table is empty.
+void print_table(const Table& table);
 void print_report(const Report& report);
 
 /// {"min", "p50", "p90", "p99", "p99_9", "p99_99", "max", "mean"} in microseconds. Scripts rely on

@@ -56,28 +56,51 @@ Result<ManyLogsRun> warm_up_and_measure(const StoreLogs& logs, const StoreOption
   return run;
 }
 
-/// Opens the closed store in `data_dir`, evicts the log and fetches all of it.
-Status read_cold_log(const std::string& data_dir, const TopicPartition& name, RunFigures& figures) {
+/// Returns the number of bytes.
+Result<std::int64_t> fetch_whole_log(Log& log, FetchBuffer& buffer) {
+  std::int64_t bytes = 0;
+  for (Offset offset = 0; offset < log.offsets().log_end;) {
+    ONCELOG_TRY_ASSIGN(const FetchPage page,
+                       log.fetch({.offset = offset, .verify_crc = true}, buffer));
+    if (page.next_offset <= offset)
+      return make_error(ErrorCode::kIo, text("a fetch at offset {} returned nothing", offset))
+          .at(log.directory());
+    offset = page.next_offset;
+    bytes += page.bytes;
+  }
+  return bytes;
+}
+
+/// Opens the closed store again, evicts the logs to be read, and fetches them without a pause.
+Status read_cold_logs(const std::string& data_dir, const StoreLogs& closed,
+                      const ManyLogsWork& work, RunFigures& figures) {
   ONCELOG_TRY_ASSIGN(
       const std::shared_ptr<Store> store,
       Store::open({.data_dirs = {data_dir}, .background = false, .reserve_bytes = 0}));
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Log> log, store->open_log(name, IfMissing::kFail));
+  std::vector<std::shared_ptr<Log>> logs;
+  for (std::int64_t i = 0; i < work.cold_logs(); ++i) {
+    const auto index = static_cast<std::size_t>(i * work.logs / work.cold_logs());
+    ONCELOG_TRY_ASSIGN(auto log, store->open_log(closed.logs[index]->name(), IfMissing::kFail));
+    logs.push_back(std::move(log));
+  }
   ONCELOG_TRY(sync_file_system(data_dir));
-  ONCELOG_TRY(drop_cached(log->directory()));
+  for (const std::shared_ptr<Log>& log : logs)
+    ONCELOG_TRY(drop_cached(log->directory()));
   const std::int64_t device_bytes = device_bytes_read();
   const std::int64_t begin_ns = real_clock().now_ns();
   FetchBuffer buffer;
-  for (Offset offset = 0; offset < log->offsets().log_end;) {
-    ONCELOG_TRY_ASSIGN(const FetchPage page,
-                       log->fetch({.offset = offset, .verify_crc = true}, buffer));
-    if (page.next_offset <= offset)
-      return make_error(ErrorCode::kIo, text("a fetch at offset {} returned nothing", offset))
-          .at(log->directory());
-    offset = page.next_offset;
-    figures.read_bytes += static_cast<double>(page.bytes);
+  for (const std::shared_ptr<Log>& log : logs) {
+    ONCELOG_TRY_ASSIGN(const std::int64_t bytes, fetch_whole_log(*log, buffer));
+    figures.cold_logs += 1;
+    figures.cold_ms = static_cast<double>(real_clock().now_ns() - begin_ns) / 1e6;
+    // The peers count only the values, so this omits the headers of the batches and records.
+    figures.cold_bytes += static_cast<double>(log->offsets().log_end * work.record_bytes);
+    figures.cold_device_bytes = static_cast<double>(device_bytes_read() - device_bytes);
+    if (log != logs.front()) continue;
+    figures.read_ms = figures.cold_ms;
+    figures.read_bytes = static_cast<double>(bytes);
+    figures.read_device_bytes = figures.cold_device_bytes;
   }
-  figures.read_ms = static_cast<double>(real_clock().now_ns() - begin_ns) / 1e6;
-  figures.read_device_bytes = static_cast<double>(device_bytes_read() - device_bytes);
   return store->close();
 }
 
@@ -115,8 +138,7 @@ Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLog
   for (const std::shared_ptr<Log>& log : logs.logs)
     directories.push_back(log->directory());
   ONCELOG_TRY(logs.store->close());
-  if (work.cold_read)
-    ONCELOG_TRY(read_cold_log(own.path(), logs.logs.front()->name(), run.figures));
+  if (work.cold_read) ONCELOG_TRY(read_cold_logs(own.path(), logs, work, run.figures));
   remove_concurrently(directories);
   return run;
 }

@@ -1,6 +1,7 @@
 // The many-log workload: durable appends to random logs from one event loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -16,6 +17,9 @@ inline constexpr double kJournalLapsMin = 2;
 
 inline constexpr std::int64_t kManyLogsJournalMib = 64;
 
+/// The read of a single log can be short enough to fit into a burst of a rate-limited disk.
+inline constexpr std::int64_t kColdReadLogsMax = 128;
+
 /// Batches of 1 KiB, including their headers, to random logs.
 inline constexpr AppendWork kRandomKibBatches{.record_bytes = 950,
                                               .log_choice = LogChoice::kRandom};
@@ -29,9 +33,11 @@ struct ManyLogsWork {
   std::int64_t run_ms = 2000;
   std::int64_t rate = 0;         ///< appends per second; 0 for a closed loop
   std::int64_t warm_up_mib = 0;  ///< of record values; 0: each engine's own warm-up
-  bool cold_read = false;        ///< after the run, read the first log from the device
+  bool cold_read = false;        ///< after the run, read `cold_logs` logs from the device
 
   std::int64_t batch_bytes() const { return records * record_bytes; }
+  /// They are evenly spaced: the i-th is log i * logs / cold_logs().
+  std::int64_t cold_logs() const { return std::min(logs, kColdReadLogsMax); }
 };
 
 struct ManyLogsRun {

@@ -1,0 +1,39 @@
+// The rounds of one contender of `bench compare`, reported as medians with their ranges.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/bench/measure/run_figures.h"
+#include "tools/common/json.h"
+
+namespace oncelog::tools::bench {
+
+class RoundFigures {
+ public:
+  using Figure = double RunFigures::*;
+
+  /// REQUIRES: at least one run.
+  explicit RoundFigures(std::vector<RunFigures> runs) : runs_(std::move(runs)) {}
+
+  double median_of(Figure figure) const;
+  /// "12.5 (11.0 to 14.2)", or only the value if there is one round.
+  std::string cell(Figure figure, int decimals) const;
+  /// The cell of a latency, or "-" if `samples` are too few for `kPercentiles[percentile]`.
+  std::string latency_cell(Figure figure, std::size_t percentile, double samples) const;
+  /// Sets the member `key` to the median, and `key`_range to the lowest and the highest value.
+  void add_to(Json& object, const std::string& key, Figure figure) const;
+
+ private:
+  std::vector<double> sorted(Figure figure) const;
+
+  std::vector<RunFigures> runs_;
+};
+
+/// "medians (ranges) of 3 runs", or "1 run".
+std::string rounds_caption(std::int64_t rounds);
+
+}  // namespace oncelog::tools::bench
