@@ -20,6 +20,7 @@ import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Wait;
 import oncelog.support.WarmUp;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -98,19 +99,33 @@ public final class BacklogBenchmark {
   }
 
   private void compareNodes() throws Exception {
-    List<Broker> brokers = List.of(new Serve(box, box.path("oncelog")).start(),
-        new Kafka(box, box.path("kafka")).startForBenchmark());
-    for (Broker broker : brokers) {
-      for (Batch batch : BATCHES) {
-        broker.clients().createTopic(topicOf(batch), 1);
-        fill(broker, topicOf(batch), batch, BACKLOG_BYTES);
-      }
+    String wanted = System.getenv().getOrDefault("ONCELOG_WORKLOAD", "");
+    List<Batch> batches = BATCHES.stream().filter(batch -> batch.name.contains(wanted)).toList();
+    if (batches.isEmpty()) {
+      throw new IllegalArgumentException("ONCELOG_WORKLOAD: no batch size has the text " + wanted);
     }
-    printConsumerHeader();
-    for (Batch batch : BATCHES) {
-      reportConsumer("batches of " + batch.name, brokers, topicOf(batch), READ_UNCOMMITTED);
+    Broker oncelog = new Serve(box, box.path("oncelog")).start();
+    Broker kafka = new Kafka(box, box.path("kafka")).startForBenchmark();
+    printConsumerHeader(" Kafka, flush.messages=1 | ratio |");
+    for (Batch batch : batches) {
+      String topic = topicOf(batch);
+      String flushed = topic + "-flushed";
+      List<BacklogReader> readers = List.of(fillNewTopic(oncelog, topic, batch),
+          fillNewTopic(kafka, topic, batch), fillNewTopic(kafka, flushed, batch));
+      setFlushing(kafka.clients().admin(), flushed, true); // A flush per batch would take minutes.
+      String name = "batches of " + batch.name;
+      boolean steady = warmUp(name, readers);
+      Comparison.save(Map.of("workload", "broker-backlog", "batch", batch.name,
+          "run_ms", runNs / 1_000_000, "steady", steady),
+          "mb_per_second", reportConsumer(name, readers));
     }
-    Sandbox.discard(brokers);
+    Sandbox.discard(List.of(oncelog, kafka));
+  }
+
+  private BacklogReader fillNewTopic(Broker broker, String topic, Batch batch) throws Exception {
+    broker.clients().createTopic(topic, 1);
+    fill(broker, topic, batch, BACKLOG_BYTES);
+    return box.own(new BacklogReader(broker, topic, READ_UNCOMMITTED, BACKLOG_BYTES));
   }
 
   private static String topicOf(Batch batch) {
@@ -123,9 +138,9 @@ public final class BacklogBenchmark {
     fillCluster(kafka);
     fillCluster(oncelog);
     List<Broker> leaders = List.of(oncelog.broker(LEADER), kafka.broker(LEADER));
-    printConsumerHeader();
-    reportConsumer("from the leader", leaders, PLAIN, READ_UNCOMMITTED);
-    reportConsumer("from the leader, read_committed", leaders, TRANSACTIONAL, READ_COMMITTED);
+    printConsumerHeader("");
+    reportLeaders("from the leader", leaders, PLAIN, READ_UNCOMMITTED);
+    reportLeaders("from the leader, read_committed", leaders, TRANSACTIONAL, READ_COMMITTED);
     reportFollower(
         List.of(new Side(oncelog, false), new Side(kafka, false), new Side(kafka, true)));
     Sandbox.discard(kafka.nodes());
@@ -189,25 +204,48 @@ public final class BacklogBenchmark {
     }
   }
 
-  private void printConsumerHeader() {
+  private void printConsumerHeader(String furtherColumns) {
     System.out.printf("Medians (ranges) of %d runs of %d ms%n%n", rounds, runNs / 1_000_000);
-    System.out.println("| Consumer of a backlog (MB/s) | oncelog | Kafka | ratio |");
-    System.out.println("|---".repeat(4) + "|");
+    String header = "| Consumer of a backlog (MB/s) | oncelog | Kafka | ratio |" + furtherColumns;
+    System.out.println(header + "\n" + header.replaceAll("[^|]+", "---"));
   }
 
-  /** The brokers are oncelog and Kafka, in that order. */
-  private void reportConsumer(String name, List<Broker> brokers, String topic,
+  /** The leaders are oncelog and Kafka, in that order. */
+  private void reportLeaders(String name, List<Broker> leaders, String topic,
       IsolationLevel isolation) throws Exception {
     List<BacklogReader> readers = new ArrayList<>();
-    for (Broker broker : brokers) {
-      readers.add(box.own(new BacklogReader(broker, topic, isolation, BACKLOG_BYTES)));
+    for (Broker leader : leaders) {
+      readers.add(box.own(new BacklogReader(leader, topic, isolation, BACKLOG_BYTES)));
     }
-    WarmUp.within(WARM_UP_RUNS_MAX, name + " (MB)", () -> readers.get(1).read(runNs / 2));
-    readers.get(0).read(runNs);
-    System.out.println(Comparison.row(name, readers, rounds, reader -> {
+    warmUp(name, readers);
+    reportConsumer(name, readers);
+  }
+
+  /** The second reader warms Kafka's JVM. Returns whether its rate is steady. */
+  private boolean warmUp(String name, List<BacklogReader> readers) throws Exception {
+    boolean steady =
+        WarmUp.within(WARM_UP_RUNS_MAX, name + " (MB)", () -> readers.get(1).read(runNs / 2));
+    for (BacklogReader reader : readers) {
+      reader.read(runNs);
+    }
+    return steady;
+  }
+
+  /** Returns the rates by reader and round. */
+  private double[][] reportConsumer(String name, List<BacklogReader> readers) throws Exception {
+    double[][] rates = Comparison.measure(readers, rounds, reader -> {
       sync();
       return reader.read(runNs);
-    }));
+    });
+    System.out.println(Comparison.row(name, rates));
+    return rates;
+  }
+
+  private static void setFlushing(Admin admin, String topic, boolean flushes) throws Exception {
+    var flush = new AlterConfigOp(new ConfigEntry("flush.messages", flushes ? "1" : null),
+        flushes ? AlterConfigOp.OpType.SET : AlterConfigOp.OpType.DELETE);
+    admin.incrementalAlterConfigs(
+        Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(flush))).all().get();
   }
 
   private void reportFollower(List<Side> sides) throws Exception {
@@ -230,10 +268,7 @@ public final class BacklogBenchmark {
   private double catchUpMs(Side side, String topic) throws Exception {
     Cluster cluster = side.cluster;
     var partition = new TopicPartition(topic, 0);
-    var flush = new AlterConfigOp(new ConfigEntry("flush.messages", side.flushes ? "1" : null),
-        side.flushes ? AlterConfigOp.OpType.SET : AlterConfigOp.OpType.DELETE);
-    cluster.clients().admin().incrementalAlterConfigs(
-        Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(flush))).all().get();
+    setFlushing(cluster.clients().admin(), topic, side.flushes);
     cluster.reassign(partition, OTHER_REPLICAS);
     Wait.until("the deletion of the follower's " + partition, () -> {
       try (var entries = Files.list(cluster.broker(FOLLOWER).directory())) {

@@ -11,6 +11,7 @@ import java.util.stream.IntStream;
 import oncelog.support.Authority;
 import oncelog.support.Broker;
 import oncelog.support.Certificate.Format;
+import oncelog.support.Comparison;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
 import oncelog.support.RawClient;
@@ -143,7 +144,12 @@ public final class BrokerBenchmark {
         + (authority == null ? " target against default |" : "");
     System.out.println(header + "\n" + header.replaceAll("[^|]+", "---"));
     for (Workload workload : workloads) {
-      report(workload, runInterleaved(brokers, workload));
+      boolean steady = prepare(brokers, workload);
+      Run[][] runs = runInterleaved(brokers, workload);
+      report(workload, runs);
+      if (authority == null) {
+        save(workload, steady, runs);
+      }
     }
     if (authority == null) {
       reportMemory(brokers);
@@ -153,8 +159,8 @@ public final class BrokerBenchmark {
     Sandbox.discard(brokers);
   }
 
-  /** Returns the runs by broker and round. All runs of a broker use one topic. */
-  private Run[][] runInterleaved(List<Broker> brokers, Workload workload) throws Exception {
+  /** Creates the workload's topic and warms the brokers. Returns whether their rates are steady. */
+  private boolean prepare(List<Broker> brokers, Workload workload) throws Exception {
     int position = workloads.indexOf(workload);
     for (Broker broker : brokers) {
       if (position > 0) {
@@ -168,15 +174,29 @@ public final class BrokerBenchmark {
       }
     }
     // Each workload has paths that the JVMs have not compiled. This warms the client's too.
-    for (Broker kafka : brokers.subList(1, brokers.size())) {
-      WarmUp.untilSteady(workload.name(), () -> measure(kafka, workload, WARM_UP_RUN_NS).rate());
+    boolean steady = warmUp(brokers.get(1), workload, Map.of());
+    if (!isShort) {
+      // On a slow disk, the flushing Kafka needs many seconds to drain a producer's default buffer.
+      long bufferBytes = Math.min(32 << 20, Math.max(4 << 20, workload.partitions() << 16));
+      steady &= warmUp(brokers.get(2), workload, Map.of("buffer.memory", bufferBytes));
     }
-    measure(brokers.get(0), workload, 2 * runNs);
+    measure(brokers.get(0), workload, 2 * runNs, Map.of());
+    return steady;
+  }
+
+  private boolean warmUp(Broker kafka, Workload workload, Map<String, Object> producerDefaults)
+      throws Exception {
+    return WarmUp.untilSteady(workload.name(),
+        () -> measure(kafka, workload, WARM_UP_RUN_NS, producerDefaults).rate());
+  }
+
+  /** Returns the runs by broker and round. All runs of a broker use one topic. */
+  private Run[][] runInterleaved(List<Broker> brokers, Workload workload) throws Exception {
     Run[][] runs = new Run[brokers.size()][rounds];
     for (int round = 0; round < rounds; round++) {
       for (int turn = 0; turn < brokers.size(); turn++) {
         int index = (round + turn) % brokers.size();
-        runs[index][round] = measure(brokers.get(index), workload, runNs);
+        runs[index][round] = measure(brokers.get(index), workload, runNs, Map.of());
       }
     }
     return runs;
@@ -223,9 +243,10 @@ public final class BrokerBenchmark {
     return config;
   }
 
-  private KafkaProducer<byte[], byte[]> producer(Broker broker, Workload workload)
-      throws Exception {
+  private KafkaProducer<byte[], byte[]> producer(Broker broker, Workload workload,
+      Map<String, Object> defaults) throws Exception {
     Map<String, Object> config = clientConfig(broker, workload.tls());
+    defaults.forEach(config::putIfAbsent);
     if (workload.load() == Load.TRANSACT) {
       config.put("transactional.id", workload.topic());
     }
@@ -233,7 +254,7 @@ public final class BrokerBenchmark {
   }
 
   private void fill(Broker broker, Workload workload) throws Exception {
-    try (var producer = producer(broker, workload)) {
+    try (var producer = producer(broker, workload, Map.of())) {
       // A new Kafka leader could accept the second batch after refusing the first.
       long count = sendToEachPartition(producer, workload);
       producer.flush();
@@ -243,11 +264,12 @@ public final class BrokerBenchmark {
     }
   }
 
-  private Run measure(Broker broker, Workload workload, long durationNs) throws Exception {
+  private Run measure(Broker broker, Workload workload, long durationNs,
+      Map<String, Object> producerDefaults) throws Exception {
     if (workload.load() == Load.FETCH) {
       return measureFetch(broker, workload, durationNs);
     }
-    try (var producer = producer(broker, workload)) {
+    try (var producer = producer(broker, workload, producerDefaults)) {
       if (workload.load() == Load.TRANSACT) {
         producer.initTransactions();
       }
@@ -327,6 +349,15 @@ public final class BrokerBenchmark {
       printRow("Broker CPU, s/GB", "%.2f", runs, Run::cpuSecondsPerGigabyte);
       System.out.println();
     }
+  }
+
+  private void save(Workload workload, boolean steady, Run[][] runs) throws Exception {
+    double[][] rates = Arrays.stream(runs)
+        .map(own -> Arrays.stream(own).mapToDouble(Run::rate).toArray()).toArray(double[][]::new);
+    String name = workload.load() == Load.TRANSACT ? "broker-transactions" : "broker-produce";
+    Comparison.save(Map.of("workload", name, "partitions", workload.partitions(),
+        "record_bytes", RECORD_BYTES, "run_ms", runNs / 1_000_000, "steady", steady),
+        "per_second", rates);
   }
 
   /** Returns the ratio of oncelog's median to default Kafka's. */

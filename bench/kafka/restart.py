@@ -5,10 +5,14 @@
       bench/kafka/restart.py PARTITIONS oncelog PROGRAM
     ... bench/kafka/restart.py PARTITIONS kafka "$(bench/kafka/classpath)"
 
-Needs python3-kafka and xfsprogs. It unmounts the slow disk, and so runs on no other.
+By default, it restarts with a cold page cache, after a clean stop and after a crash. That needs
+xfsprogs and unmounts the slow disk, and so runs on no other. --kill runs on any disk, in the
+directory ONCELOG_BENCH_DIR. Needs python3-kafka.
 """
 
+import argparse
 import io
+import json
 import os
 import resource
 import shutil
@@ -27,6 +31,7 @@ APPENDS_PER_SECOND = 20_000
 APPENDS_PER_REQUEST = 200
 DISK = Path(os.environ.get("ONCELOG_BENCH_DIR", ""))
 HOME = DISK / "broker"
+ENGINES = {"oncelog": "oncelog", "kafka": "Kafka", "kafka-flushing": "Kafka, flush.messages=1"}
 
 
 def output_of(*command: str | Path) -> str:
@@ -35,7 +40,7 @@ def output_of(*command: str | Path) -> str:
 
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
+        return int(server.getsockname()[1])
 
 
 def exchange(port: int, request: Request) -> Response:
@@ -51,6 +56,7 @@ def exchange(port: int, request: Request) -> Response:
 class Broker:
     def __init__(self, kind: str, program: str) -> None:
         self.port, controller = free_port(), free_port()
+        self.flushes_each_append = kind == "kafka-flushing"
         HOME.mkdir()
         if kind == "oncelog":
             self.command = [program, "serve", f"{HOME}/data", "--port", str(self.port)]
@@ -65,6 +71,8 @@ class Broker:
             "controller.listener.names=CONTROLLER",
             "num.recovery.threads.per.data.dir=8",
         ]
+        if self.flushes_each_append:
+            settings.append("log.flush.interval.messages=1")
         config.write_text("\n".join(settings))
         java = ["java", "-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", program]
         cluster = "b25jZWxvZy1iZW5jaG1hcg"
@@ -87,17 +95,22 @@ class Broker:
                 time.sleep(0.02)
         sys.exit("the broker has exited")
 
-    def append_to(self, partitions: list[int]) -> None:
+    def append_to(self, partitions: list[int]) -> int:
+        """Returns the number of records that those partitions had before."""
         batch = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=2048)
         batch.append(time.time_ns() // 1_000_000, None, bytes(1024))
         batch.close()
+        records = 0
         while partitions:
             data = [(partition, bytes(batch.buffer())) for partition in partitions]
             results = self.ask(ProduceRequest[3](None, -1, 60_000, [("t", data)])).topics[0][1]
             partitions = [partition for partition, error, *_ in results if error]
+            records += sum(offset for _, error, offset, *_ in results if not error)
             time.sleep(0.05 if partitions else 0)
+        return records
 
-    def fill(self, partitions: int, seconds: int) -> None:
+    def fill(self, partitions: int, seconds: int) -> int:
+        """Returns the number of records. A flushing Kafka gets as many as it takes in that time."""
         created = self.ask(CreateTopicsRequest[2]([("t", partitions, 1, [], [])], 600_000, False))
         if created.topic_errors[0][1]:
             sys.exit(f"cannot create the topic: {created}")
@@ -107,6 +120,19 @@ class Broker:
         for sent in range(0, seconds * APPENDS_PER_SECOND, step):
             time.sleep(max(0, begun + sent / APPENDS_PER_SECOND - time.monotonic()))
             self.append_to([number % partitions for number in range(sent, sent + step)])
+            if self.flushes_each_append and time.monotonic() - begun > seconds:
+                break
+        return partitions + sent + step
+
+    def time_restart(self, partitions: int, records: int) -> float:
+        begun = time.monotonic()
+        with self:
+            found = self.append_to(list(range(partitions)))
+            seconds = time.monotonic() - begun
+        if found < records:
+            sys.exit(f"the broker has {found} of {records} records")
+        shutil.rmtree(HOME)
+        return seconds
 
 
 def remount() -> None:
@@ -122,29 +148,59 @@ def measure(partitions: int, kind: str, program: str, is_clean: bool) -> float:
     broker = Broker(kind, program)
     output_of("sync", "-f", DISK)
     with broker as process:
-        broker.fill(partitions, 5 if is_clean else 30)
+        records = broker.fill(partitions, 5 if is_clean else 30)
         if is_clean:
             process.terminate()
             process.wait()
     if not is_clean and kind == "oncelog":  # Kafka would lose the records that it has to recover
         output_of("xfs_io", "-x", "-c", "shutdown", DISK)
     remount()
-    begun = time.monotonic()
+    return broker.time_restart(partitions, records)
+
+
+def report_kill(partitions: int, kind: str, program: str, fill_seconds: int) -> None:
+    broker = Broker(kind, program)
+    output_of("sync", "-f", DISK)
     with broker:
-        broker.append_to(list(range(partitions)))
-        seconds = time.monotonic() - begun
-    shutil.rmtree(HOME)
-    return seconds
+        records = broker.fill(partitions, fill_seconds)
+    time.sleep(1)  # the kernel closes the files of a killed process's rings later
+    milliseconds = broker.time_restart(partitions, records) * 1000
+    engine = {"name": ENGINES[kind], "restart_ms": milliseconds, "records": records}
+    workload = {"workload": "broker-restart", "partitions": partitions}
+    print(json.dumps({**workload, "run_ms": fill_seconds * 1000, "rounds": 1, "engines": [engine]}))
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError(f"{text} is not positive")
+    return int(text)
 
 
 def main() -> None:
-    is_slow_disk = DISK.parent.name.startswith("oncelog-slow-disk")
-    if len(sys.argv) != 4 or sys.argv[2] not in ("oncelog", "kafka") or not is_slow_disk:
-        sys.exit(__doc__)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("partitions", type=positive)
+    parser.add_argument("kind", choices=ENGINES, help="kafka-flushing has flush.messages=1")
+    parser.add_argument("program", help="the oncelog program, or Kafka's class path")
+    parser.add_argument(
+        "--kill",
+        type=positive,
+        metavar="SECONDS",
+        help="kill the broker after SECONDS of appends, keep the page cache, and print JSON",
+    )
+    arguments = parser.parse_args()
+    if not os.environ.get("ONCELOG_BENCH_DIR"):
+        parser.error("ONCELOG_BENCH_DIR must name a directory on the disk to measure")
+    if not arguments.kill and not DISK.parent.name.startswith("oncelog-slow-disk"):
+        parser.error("without --kill, this must run under `oncelog bench slow-disk`")
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    if arguments.kill:
+        report_kill(arguments.partitions, arguments.kind, arguments.program, arguments.kill)
+        return
     for ending, is_clean in (("a clean stop", True), ("a crash", False)):
-        seconds = measure(int(sys.argv[1]), sys.argv[2], sys.argv[3], is_clean)
+        seconds = measure(arguments.partitions, arguments.kind, arguments.program, is_clean)
         print(f"after {ending}: {seconds:.1f} s", flush=True)
 
 

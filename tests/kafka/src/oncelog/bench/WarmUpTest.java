@@ -1,7 +1,8 @@
 package oncelog.bench;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.concurrent.atomic.AtomicInteger;
 import oncelog.support.WarmUp;
@@ -12,14 +13,15 @@ class WarmUpTest {
 
   @Test
   void lastsUntilTheRateHasStoppedRising() throws Exception {
-    WarmUp.untilSteady("plateau", () -> (double) Math.min(runs.incrementAndGet(), 20));
+    assertTrue(WarmUp.untilSteady("plateau", () -> (double) Math.min(runs.incrementAndGet(), 20)));
 
     assertEquals(37, runs.get());
   }
 
   @Test
-  void failsIfTheRateKeepsRising() {
-    assertThrows(IllegalStateException.class,
-        () -> WarmUp.untilSteady("slope", () -> (double) runs.incrementAndGet()));
+  void endsAndReportsIfTheRateKeepsRising() throws Exception {
+    assertFalse(WarmUp.untilSteady("slope", () -> (double) runs.incrementAndGet()));
+
+    assertEquals(90, runs.get());
   }
 }

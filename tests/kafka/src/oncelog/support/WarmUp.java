@@ -12,18 +12,19 @@ public final class WarmUp {
 
   private WarmUp() {}
 
-  /** {@code run} returns a rate. Reports the first and the last one on standard error. */
-  public static void untilSteady(String name, Callable<Double> run) throws Exception {
-    if (!within(RUNS_MAX, name, run)) {
-      throw new IllegalStateException(name + ": the rate is still rising");
-    }
+  /**
+   * {@code run} returns a rate. Returns whether it has become steady, which may never happen on a
+   * noisy machine, and reports that on standard error.
+   */
+  public static boolean untilSteady(String name, Callable<Double> run) throws Exception {
+    return within((int) Env.number("ONCELOG_WARM_UP_RUNS", RUNS_MAX), name, run);
   }
 
-  /** The same, but stops after {@code runsMax} runs, and returns whether the rate is steady. */
+  /** The same, but stops after {@code runsMax} runs. */
   public static boolean within(int runsMax, String name, Callable<Double> run) throws Exception {
     List<Double> rates = new ArrayList<>();
     while (!isSteady(rates)) {
-      if (rates.size() == runsMax) {
+      if (rates.size() >= runsMax) {
         System.err.printf("%s: not steady after %d runs: %s%n", name, runsMax,
             rates.stream().map(Math::round).toList());
         return false;
