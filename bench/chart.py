@@ -1,8 +1,7 @@
 #!/usr/bin/python3 -B
 """Draws the charts of speed and latency from saved benchmark output. Needs python3-matplotlib.
 
-Each line of RESULTS/fast-disk/*.jsonl and RESULTS/cloud-volume/*.jsonl is the output of one
-`oncelog bench compare --rounds 1 --json`. bench/README.md has the commands that save them.
+It reads RESULTS/fast-disk/*.jsonl and RESULTS/cloud-volume/*.jsonl, which bench/measure.sh saves.
 """
 
 import argparse

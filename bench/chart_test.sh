@@ -25,7 +25,8 @@ refuses() {
 
 mkdir -p results/{fast-disk,cloud-volume}
 as_three_rounds <"$saved" >results/cloud-volume/logs.jsonl
-compare --workload job --log-mib 1 | as_three_rounds >results/fast-disk/job.jsonl
+"$here/measure.sh" --smoke --results measured "$program" fast-disk job-keys
+jq -c '.warnings = []' measured/fast-disk/job-keys.jsonl >results/fast-disk/job.jsonl
 compare --rate 500 --warm-up 0 | jq -c '.run_ms = 20000 | .engines[].overloaded = false' |
   as_three_rounds >results/fast-disk/latency.jsonl
 if grep -rE '["= ]/' results; then exit 1; fi
@@ -35,14 +36,29 @@ head -n 1 results/cloud-volume/logs.jsonl |
   jq -c '.record_bytes = 1000 | .results[0].engines[0].per_second = (1, 777000, 900000)' \
     >results/fast-disk/logs.jsonl
 
+# Restarts of another release. Default Kafka has the shortest.
+jq -nc '{workload: "broker-restart", partitions: 8, rounds: 1, warnings: [],
+  environment: {version: "oncelog 0.0.1", CPU: "another CPU"}} + ((1110, 1230, 1350) | {engines: [
+    {name: "oncelog", restart_ms: 4560}, {name: "Kafka", restart_ms: .},
+    {name: "Kafka, flush.messages=1", restart_ms: 7890}]})' >results/fast-disk/restart.jsonl
+
 for name in first second; do "$here/chart.py" --results results --output "$name.svg"; done
 cmp first.svg second.svg
-for text in '<!-- 777 -->' 'Cold read' SQLite 'not measured'; do grep -qF "$text" first.svg; done
+for text in '<!-- 777 -->' 'Cold read' '8 of 8 logs' SQLite 'not measured' 'shorter is better' \
+  'oncelog 0.0.1 on another CPU' 'Fast disk, oncelog 0.0.1' \
+  "Fast disk, $(jq -r .environment.version results/fast-disk/job.jsonl)"; do
+  grep -qF "$text" first.svg
+done
+glyphs_of() { sed -n "/<!-- $1 -->/,/<\/g>/p" first.svg; }
+[[ $(glyphs_of 1.23) == *Bold* && $(glyphs_of 7.89) == *DejaVu* && $(glyphs_of 7.89) != *Bold* ]]
 "$here/chart.py" --results results --latency --output latency.svg
 for text in p99.9 'bare device' RocksDB; do grep -qF "$text" latency.svg; done
 
 refuses "job.jsonl:1: missing key 'records'" 'del(.records)' job.jsonl
-refuses 'job.jsonl:1: rounds is 3' '.rounds = 3' job.jsonl
+refuses "missing key 'per_second_range'" 'del(.engines[0].per_second_range)' job.jsonl
+refuses 'per_second_range is [2, 1]' '.engines[0].per_second_range = [2, 1]' job.jsonl
+refuses 'has a median among its 2 lines' '., .' job.jsonl
+refuses 'has rounds of' '.environment.version += "\(.engines[1].restart_ms)"' restart.jsonl
 refuses 'logs.jsonl:1: the benchmark warned' '.results[0].warnings = ["short"]' logs.jsonl
 refuses 'has 2 of the 3 required rounds' 'select(.results[0].engines[0].per_second > 1)' logs.jsonl
 refuses 'the run has 10 appends' '.run_ms = 20' latency.jsonl
@@ -50,4 +66,5 @@ refuses 'was overloaded' '.engines[0].overloaded = true' latency.jsonl
 
 # The published figures must be sound too.
 "$here/chart.py" --output published.svg
+if grep -F 'not measured' published.svg; then exit 1; fi
 "$here/chart.py" --latency --output published-latency.svg

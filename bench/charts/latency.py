@@ -3,7 +3,7 @@
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
-from charts.saved_runs import LATENCY_UNIT, RATE_ENGINES, InputError, Results
+from charts.saved_runs import LATENCY_UNIT, RATE_ENGINES, InputError, Results, releases_of
 from charts.speed import NOTE_COLOR, ONCELOG_COLOR
 
 COLORS = (ONCELOG_COLOR, "#24292f", "#bc4c00", "#8250df")
@@ -52,6 +52,8 @@ def draw_latency(disks: dict[str, Results]) -> Figure:
     panels = figure.subplots(1, len(loads), squeeze=False, sharey=True)[0]
     for panel, (title, results) in zip(panels, loads.items(), strict=True):
         draw_percentiles(panel, results)
+        if len(releases_of(loads.values())) > 1:
+            title = title.replace("\n", f", {', '.join(releases_of([results]))}\n")
         panel.set_title(title, loc="left", fontsize=9, weight="bold")
         panel.label_outer()
     note = "Lower is better. A point is the median of the rounds, and its line is their range."
