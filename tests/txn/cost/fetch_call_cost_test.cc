@@ -79,6 +79,7 @@ class FetchCalls : public ::testing::TestWithParam<std::tuple<Contents, bool>> {
 
 TEST_P(FetchCalls, OfACachedLogAreFew) {
   RealSegment segment(std::get<Contents>(GetParam()));
+  const bool is_legacy = std::get<Contents>(GetParam()) == Contents::kLegacy;
   const bool has_filter = std::get<bool>(GetParam());
   const auto counts = count_all_calls([&] {
     segment.open();
@@ -92,17 +93,22 @@ TEST_P(FetchCalls, OfACachedLogAreFew) {
     const auto ranges = segment.log().try_fetch(segment.ranges_at(2001), large);
     next_count();
     const bool is_small = segment.log().file_bytes_from(segment.last(), 1 << 20) <= 64 << 10;
-    const auto copy = segment.log().try_fetch({.offset = segment.last()}, small);
+    // A broker copies a small remainder, unless it has legacy batches.
+    const auto rest = segment.log().try_fetch(
+        is_legacy ? segment.ranges_at(segment.last() - 1) : FetchRequest{.offset = segment.last()},
+        small);
     next_count();
-    return ranges && ranges->value().bytes > 1'040'000 && is_small && copy &&
-           copy->value().batches().size() == 1;
+    return ranges && ranges->value().bytes > 1'040'000 && is_small && rest &&
+           rest->value().next_offset == segment.last() + 1;
   });
   if (!counts) GTEST_SKIP() << "cannot trace a child process, or ask what is cached";
 
   ASSERT_EQ(counts->size(), 4U);
   const std::size_t of_counting = counts->at(0);
   EXPECT_LE(counts->at(1) - of_counting, 50U);  // sending takes up to ten more
-  EXPECT_LE(counts->at(2) - of_counting, has_filter || ::prctl(PR_GET_SECCOMP) > 0 ? 10U : 6U);
+  const std::size_t of_copy = has_filter || ::prctl(PR_GET_SECCOMP) > 0 ? 10 : 6;
+  const std::size_t of_look_back = is_legacy ? 2 : 0;  // a file range checks its first base offset
+  EXPECT_LE(counts->at(2) - of_counting, of_copy + of_look_back);
 }
 
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutSeccomp, FetchCalls,
