@@ -26,8 +26,8 @@ FetchBuffer& thread_buffer() {
 }
 
 /// Estimates the bytes from `wanted.offset` to `end` by the size of the first batch, for a page
-/// that should stop at `end`. `Log::file_bytes_from` cannot serve for that: it errs upwards by up to
-/// an index interval, so the page would reach the batches in memory and need a temporary file.
+/// that should stop at `end`. `Log::file_bytes_from` cannot serve for that: it errs upwards by up
+/// to an index interval, so the page would reach the batches in memory and need a temporary file.
 std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
   const std::int64_t limit = std::exchange(wanted.bytes_max, 0);
   wanted.at_least_one = true;
