@@ -85,6 +85,19 @@ TableEntry::Value TableEntries::find(std::string_view key) const {
   return entry ? entry.value() : std::nullopt;
 }
 
+/// A program may take the first few entries of a scan and erase them, as a queue or a cache does.
+/// With a fixed start, each scan would pass all the slots that the earlier ones have emptied. So
+/// the start is a random entry, which changes with each erasure. Changes of values keep the order.
+/// REQUIRES: there is a key with a value.
+std::size_t TableEntries::first_to_visit() const {
+  ONCELOG_ASSERT(keys_ > 0);
+  for (std::uint64_t draw = erasures_;;) {
+    draw = draw * kTableHashFactor + 1;  // has the full period, so it reaches every slot
+    const TableEntry& entry = slots_[home_of(draw)].entry;
+    if (entry && entry.value()) return home_of(draw);
+  }
+}
+
 void TableEntries::count(const TableEntry& entry, std::int64_t sign) {
   if (!entry || !entry.value()) return;
   keys_ += sign;
@@ -102,6 +115,7 @@ void TableEntries::insert(std::size_t index, std::uint64_t hash, TableEntry entr
 void TableEntries::swap_value(std::size_t index, TableEntry& other) {
   count(slots_[index].entry, -1);
   slots_[index].entry.swap_value(other);
+  if (other.value() && !slots_[index].entry.value()) ++erasures_;
   count(slots_[index].entry, 1);
 }
 

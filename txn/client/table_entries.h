@@ -78,9 +78,12 @@ class TableEntries {
   /// Calls `visit` until it returns false. It must do so once it has changed the entries.
   template <class Visit>
   void for_each(const Visit& visit) const {
-    for (const Slot& slot : slots_) {
-      const TableEntry::Value value = slot.entry ? slot.entry.value() : std::nullopt;
-      if (value && !visit(slot.entry.key(), *value)) return;
+    if (keys_ == 0) return;
+    const std::size_t first = first_to_visit();
+    for (std::size_t i = 0; i < slots_.size(); ++i) {
+      const TableEntry& entry = slots_[(first + i) & (slots_.size() - 1)].entry;
+      const TableEntry::Value value = entry ? entry.value() : std::nullopt;
+      if (value && !visit(entry.key(), *value)) return;
     }
   }
 
@@ -105,6 +108,7 @@ class TableEntries {
   std::size_t home_of(std::uint64_t hash) const { return hash >> shift_; }
   std::size_t next_of(std::size_t index) const { return (index + 1) & (slots_.size() - 1); }
   std::size_t index_of(std::string_view key, std::uint64_t hash) const;
+  std::size_t first_to_visit() const;
   void count(const TableEntry& entry, std::int64_t sign);
   void insert(std::size_t index, std::uint64_t hash, TableEntry entry);
   void swap_value(std::size_t index, TableEntry& other);
@@ -118,6 +122,7 @@ class TableEntries {
   std::size_t used_ = 0;
   std::vector<TableEntry> undo_;    // the committed entry of each changed key
   std::vector<TableEntry> erased_;  // the keys that `free_slots` is to check
+  std::uint64_t erasures_ = 0;
   std::int64_t keys_ = 0;
   std::int64_t bytes_ = 0;
 };

@@ -4,6 +4,7 @@
 #include <map>
 #include <random>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -26,6 +27,49 @@ void expect_equal(const TableEntries& entries, const Map& expected) {
   }
   ASSERT_EQ(entries.keys(), std::ssize(expected));
   ASSERT_EQ(entries.bytes(), bytes);
+}
+
+std::vector<std::string> keys_in_order(const TableEntries& entries, std::size_t count) {
+  std::vector<std::string> keys;
+  entries.for_each([&](auto key, auto) {
+    keys.emplace_back(key);
+    return keys.size() < count;
+  });
+  return keys;
+}
+
+TableEntries numbered_entries(int count) {
+  TableEntries entries;
+  for (int key = 0; key < count; ++key)
+    entries.change(TableEntry(std::to_string(key), "v"));
+  entries.end_transaction(true);
+  return entries;
+}
+
+/// A long run of emptied slots would be passed by every later scan.
+TEST(TableEntries, DoNotEmptyAdjacentSlotsIfEachScanErasesItsFirstKey) {
+  TableEntries entries = numbered_entries(10'000);
+  const std::vector<std::string> order = keys_in_order(entries, 10'000);
+
+  for (int i = 0; i < 5000; ++i)
+    entries.change(TableEntry(keys_in_order(entries, 1).at(0), std::nullopt));
+
+  int run = 0;
+  for (const std::string& key : order) {
+    run = entries.find(key) ? 0 : run + 1;
+    ASSERT_LT(run, 50);
+  }
+  EXPECT_EQ(entries.keys(), 5000);
+}
+
+TEST(TableEntries, KeepTheirOrderWhenValuesChange) {
+  TableEntries entries = numbered_entries(1000);
+  const std::vector<std::string> order = keys_in_order(entries, 1000);
+
+  entries.change(TableEntry(order.at(0), "w"));
+  entries.end_transaction(true);
+
+  EXPECT_EQ(keys_in_order(entries, 1000), order);
 }
 
 TEST(TableEntries, AgreeWithAMapWhileTheyGrowAndShrink) {
