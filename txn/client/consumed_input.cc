@@ -70,7 +70,7 @@ class ConsumedInput {
     }
     Offset end = consumed.end;
     if (consumed.committed_end < end) {
-      ONCELOG_TRY_ASSIGN(end, first_committed_offset(core->name(), end));
+      ONCELOG_TRY_ASSIGN(end, first_committed_offset(core, offsets.log_start, end));
       ONCELOG_TRY_ASSIGN(deletes, is_due(end));
       if (!deletes) return {};
     }
@@ -124,12 +124,21 @@ class ConsumedInput {
   }
 
   /// At most `end`. A start that skips records, such as that of kLatest, has not consumed them.
-  Result<Offset> first_committed_offset(const TopicPartition& name, Offset end) const {
-    ONCELOG_TRY_ASSIGN(const auto reader,
-                       Consumer::open(backend_, {name}, {.bytes_max = 16 << 10, .records_max = 1}));
+  /// An idle partition can stay in that state for many calls, so the store remembers the result.
+  Result<Offset> first_committed_offset(const std::shared_ptr<LogCore>& core, Offset start,
+                                        Offset end) const {
+    const std::uint64_t generation = core->view().generation();
+    const ProtectedRecord known = store_->clients().protected_record(core->name());
+    if (known.log.lock() == core && known.generation == generation && known.offset >= start)
+      return std::min(end, known.offset);
+    ONCELOG_TRY_ASSIGN(
+        const auto reader,
+        Consumer::open(backend_, {core->name()}, {.bytes_max = 16 << 10, .records_max = 1}));
     ONCELOG_TRY_ASSIGN(const auto records, reader->poll());
-    return std::min(
-        end, records.empty() ? reader->positions().at(0).offset : records.front().record.offset);
+    if (records.empty()) return std::min(end, reader->positions().at(0).offset);
+    const Offset first = records.front().record.offset;
+    store_->clients().set_protected_record(core->name(), {core, generation, first});
+    return std::min(end, first);
   }
 
   Result<bool> matches_fingerprints(const std::shared_ptr<LogCore>& core) const {

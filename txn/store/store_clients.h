@@ -4,6 +4,7 @@
 // THREADS  any.
 #pragma once
 
+#include <cstdint>
 #include <list>
 #include <map>
 #include <memory>
@@ -22,6 +23,13 @@ class TableClaim;
 struct TableClaims {
   Mutex mutex;
   std::map<std::string, std::weak_ptr<TableClaim>> by_topic ONCELOG_GUARDED_BY(mutex);
+};
+
+/// The first record of a log that `delete_consumed` must keep until a group commits past it.
+struct ProtectedRecord {
+  std::weak_ptr<const void> log;
+  std::uint64_t generation = 0;  ///< of the log's read view; a removal of batches changes it
+  Offset offset = kNoOffset;
 };
 
 class StoreClients {
@@ -76,11 +84,21 @@ class StoreClients {
     const MutexLock lock(mutex_);
     return blocking_groups_.emplace(topic, group).second;
   }
+  ProtectedRecord protected_record(const TopicPartition& name) ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return protected_records_[name];
+  }
+  void set_protected_record(const TopicPartition& name, ProtectedRecord record)
+      ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    protected_records_[name] = std::move(record);
+  }
 
  private:
   TableClaims table_claims_;
   Mutex mutex_;
   std::set<std::pair<std::string, std::string>> blocking_groups_ ONCELOG_GUARDED_BY(mutex_);
+  std::map<TopicPartition, ProtectedRecord> protected_records_ ONCELOG_GUARDED_BY(mutex_);
   std::list<Client*> all_ ONCELOG_GUARDED_BY(mutex_);
   bool is_closing_ ONCELOG_GUARDED_BY(mutex_) = false;
 };

@@ -60,7 +60,7 @@ TEST_P(JobCost, ATableAddsNoSyncToACommitAndNoReadToAnAbort) {
   EXPECT_LE(restore.read_bytes, 4096 + 30 * GetParam());
 }
 
-TEST_P(JobCost, AStoredStartCostsOneSmallReadWhileItProtectsRecords) {
+TEST_P(JobCost, AStoredStartCostsOneSmallReadForAsLongAsItProtectsRecords) {
   const auto log = world_.store().open_log({"in", 0}).value();
   for (int i = 0; i < GetParam(); ++i)
     ASSERT_OK(log->append(small_batch()));
@@ -69,12 +69,15 @@ TEST_P(JobCost, AStoredStartCostsOneSmallReadWhileItProtectsRecords) {
       Consumer::subscribe(backend_, {"in"}, {.group = "g", .reset = OffsetReset::kLatest}).value();
   ASSERT_OK(consumer->poll());
 
-  const IoCost kept =
-      world_.measure([&](CostWorld&) { ASSERT_OK(backend_.delete_consumed("in", {"g"})); });
+  const auto call = [&](CostWorld&) { ASSERT_OK(backend_.delete_consumed("in", {"g"})); };
+
+  const IoCost kept = world_.measure(call);
+  const IoCost again = world_.measure(call);
 
   EXPECT_EQ(log->offsets().log_start, 0);
   EXPECT_EQ(kept.written_bytes + kept.syncs, 0);
   EXPECT_LE(kept.read_bytes, 32'768);
+  EXPECT_EQ(again.read_bytes, 0);
 }
 
 TEST_P(JobCost, AdoptingAChangelogTakesTwoSyncs) {
