@@ -47,7 +47,7 @@ END
   done
 }
 
-# expect_clear_error COMPILER STANDARD HEADER: the #error comes first. The only other error is the
+# expect_clear_error COMPILER STANDARD HEADER: the clear one comes first. The only other is the
 # one that stops the compiler before it reaches the program's text.
 expect_clear_error() {
   local errors
@@ -77,6 +77,8 @@ check_accepted_standards() {
     compile "$compiler" c++ c++11 c.h </dev/null
     compile "$compiler" c c99 c.h -pedantic-errors </dev/null
     compile "$compiler" c++ c++2a oncelog.h </dev/null
+    # A makefile's step for dependencies often lacks the -std of its compile step.
+    "$compiler" -x c++ -std=c++17 "${flags[@]}" -M - <<<'#include <oncelog/oncelog.h>' >/dev/null
   done
   # The value of -std=c++2a in compilers that predate the final standard.
   compile g++ c++ c++17 cxx20.h -w -U__cplusplus -D__cplusplus=201709L </dev/null

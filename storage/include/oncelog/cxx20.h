@@ -6,7 +6,12 @@
 
 // For -std=c++2a, some compilers report a value between those of C++17 and C++20.
 #if __cplusplus <= 201703L
-#error "oncelog needs C++20: compile with -std=c++20, or use the C API in <oncelog/c.h>"
-// The compiler continues after #error, with dozens of further errors. A missing file stops it.
-#include <stopping_because_oncelog_needs_cxx20>
+// This is not an #error, because many makefiles list dependencies with `c++ -M` and no -std. That
+// step only preprocesses, and must succeed.
+static_assert(false, "oncelog needs C++20: compile with -std=c++20, or use the C API, oncelog/c.h");
+
+// The compiler would continue with dozens of further errors. Endless instantiation stops it.
+template <int kDepth>
+struct OncelogNeedsCxx20 : OncelogNeedsCxx20<kDepth + 1> {};
+template struct OncelogNeedsCxx20<0>;
 #endif
