@@ -26,6 +26,8 @@ constexpr std::int64_t kHeaderChunkBytes = 4096;
 constexpr std::int64_t kHeaderRunBytes = (64 << 10) - 64;
 /// From this size on, a system call for each header costs less than copying the batches.
 constexpr std::int64_t kLargeBatchBytes = 6 << 10;
+/// Read with each header of large batches, so that a marker does not need a read of its own.
+constexpr std::int64_t kMarkerBytesMax = 128;
 /// How far before the wanted batch the one question to the page cache may begin.
 constexpr std::int64_t kLookBackBytesMax = 64 << 10;
 
@@ -357,14 +359,13 @@ SegmentScanner SegmentReader::scanner_at(std::int64_t begin) const {
   return {*file_, options};
 }
 
-/// Extends the file range that ends with `last` over the batches in the scanner's buffer, as far as
+/// Extends the page's last file range over the batches in the scanner's buffer, as far as
 /// `scan` would add them without a further decision. Most batches of a page pass through this loop.
-Status SegmentReader::extend_range(SegmentScanner& scanner, const BatchHeader& last) {
+Status SegmentReader::extend_range(SegmentScanner& scanner) {
   const std::int64_t begin = scanner.position();
   const bool checks_offsets = verifies() || request_.range_check != RangeCheck::kNever;
   std::int64_t left = std::min(room(), range_file_end_ - begin);
   if (!verifies()) left = std::min(left, decided_end_ - begin);
-  std::int64_t last_size = last.size_bytes();
   Offset expected = expected_;
   scanner.advance_in_buffer([&](const BatchHeader& header, std::span<const std::byte> buffered) {
     const std::int64_t size = header.size_bytes();
@@ -376,14 +377,17 @@ Status SegmentReader::extend_range(SegmentScanner& scanner, const BatchHeader& l
         return false;
     }
     page_.add_to_range(header);
-    left -= last_size = size;
+    left -= size;
     expected = header.next_offset();
     return true;
   });
   if (!verifies()) {
-    const std::int64_t ahead = std::clamp<std::int64_t>(room(), 0, kHeaderRunBytes - kHeaderBytes);
+    // The page's mean size decides, because small markers often lie between large batches.
+    const bool are_large =
+        page_.stored_bytes() >= static_cast<std::int64_t>(page_.count()) * kLargeBatchBytes;
+    const std::int64_t ahead_max = are_large ? kMarkerBytesMax : kHeaderRunBytes - kHeaderBytes;
     scanner.set_chunk_bytes(
-        static_cast<std::size_t>(kHeaderBytes + (last_size < kLargeBatchBytes ? ahead : 0)));
+        static_cast<std::size_t>(kHeaderBytes + std::clamp<std::int64_t>(room(), 0, ahead_max)));
   }
   if (scanner.position() == begin) return {};
   if (resident_) ONCELOG_TRY(resident_->require(begin, scanner.position() - begin));
@@ -436,7 +440,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
       result_.full = true;
       return result_;
     }
-    if (request_.file_ranges_only) ONCELOG_TRY(extend_range(*scanner, batch->header));
+    if (request_.file_ranges_only) ONCELOG_TRY(extend_range(*scanner));
   }
 }
 

@@ -73,7 +73,7 @@ class SegmentReader {
   std::int64_t skip_to_tail(std::int64_t position) const;
   Status choose_range_file(const ScannedBatch& batch);
   SegmentScanner scanner_at(std::int64_t begin) const;
-  Status extend_range(SegmentScanner& scanner, const BatchHeader& last);
+  Status extend_range(SegmentScanner& scanner);
   Result<SegmentRead> scan(std::int64_t begin);
 
   const LogSegment& segment_;
