@@ -17,19 +17,25 @@ void note_unreadable(const Error& error, std::vector<std::string>& notes,
   if (read_errors != nullptr && error.code != ErrorCode::kDamaged) read_errors->push_back(error);
 }
 
+struct DecodedCheckpoint {
+  Result<OffsetCheckpoint> offsets;
+};
+
+/// The file lists all partitions, so a command that visits each of them must decode it only once.
+Result<std::shared_ptr<const DecodedCheckpoint>> load_offset_checkpoint_once(
+    FileSystem& files, const std::string& path) {
+  const auto load = [&]() -> Result<DecodedCheckpoint> {
+    ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(files, path, kCheckpointFileBytesMax));
+    return DecodedCheckpoint{
+        decode_offset_checkpoint({reinterpret_cast<const char*>(bytes.data()), bytes.size()})};
+  };
+  return DecodedFiles::get<DecodedCheckpoint>(files, path, load);
+}
+
 std::optional<Offset> read_entry(FileSystem& files, const std::string& data_dir,
                                  std::string_view name, const TopicPartition& partition,
                                  std::vector<std::string>& notes, std::vector<Error>* read_errors) {
-  const std::string path = data_dir + '/' + std::string(name);
-  struct Checkpoint {
-    Result<OffsetCheckpoint> offsets;
-  };
-  const auto load = [&]() -> Result<Checkpoint> {
-    ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(files, path, kCheckpointFileBytesMax));
-    return Checkpoint{
-        decode_offset_checkpoint({reinterpret_cast<const char*>(bytes.data()), bytes.size()})};
-  };
-  const auto read = DecodedFiles::get<Checkpoint>(files, path, load);
+  const auto read = load_offset_checkpoint_once(files, data_dir + '/' + std::string(name));
   if (!read.ok()) {
     note_unreadable(read.error(), notes, read_errors);
     return std::nullopt;
@@ -69,12 +75,11 @@ CheckpointedState read_checkpointed_state(FileSystem& files, const std::string& 
 std::optional<Offset> read_cleaner_checkpoint(FileSystem& files, const std::string& directory) {
   const std::size_t name_begin = directory.rfind('/') + 1;
   const auto name = parse_partition_name(directory.substr(name_begin));
-  const auto bytes = read_whole_file(files, directory.substr(0, name_begin).append(kCleanerFile),
-                                     kCheckpointFileBytesMax);
-  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) return 0;
-  if (!bytes.ok()) return std::nullopt;
-  const auto offsets =
-      decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+  const auto read =
+      load_offset_checkpoint_once(files, directory.substr(0, name_begin).append(kCleanerFile));
+  if (!read.ok() && read.error().code == ErrorCode::kNotFound) return 0;
+  if (!read.ok()) return std::nullopt;
+  const Result<OffsetCheckpoint>& offsets = (*read)->offsets;
   if (!offsets.ok() || !name) return std::nullopt;
   const auto entry = offsets->find(*name);
   return entry == offsets->end() ? 0 : entry->second;
