@@ -30,14 +30,15 @@ std::size_t descriptors_per_thread(const std::vector<std::string>& data_dirs) {
 
 /// The most that are needed at once besides those of the logs, now or at the next start. While logs
 /// are opened, each data directory holds one for its shared syncs, where those are possible.
-std::size_t temporary_descriptors(FileSystem& files, const DescriptorCheck::Planned& planned) {
+std::size_t temporary_descriptors(FileSystem& files, const DescriptorCheck::Planned& planned,
+                                  std::size_t logs) {
   std::size_t syncs = 0;
   for (const std::string& data_dir : planned.data_dirs) {
     if (const auto sync = files.prepare_file_system_sync(data_dir); sync.ok() && *sync) ++syncs;
   }
   const std::size_t journal_syncs = syncs > 0 && planned.has_journal ? 1 : 0;
   const std::size_t each = descriptors_per_thread(planned.data_dirs);
-  const std::size_t for_topics = syncs + planned.threads * each;
+  const std::size_t for_topics = syncs + std::min(planned.threads, logs) * each;
   if (!planned.opens_backend) return journal_syncs + for_topics;
   // A backend opens its internal topics afterwards, so their descriptors are still free.
   const std::size_t with_internal = kBackendLogsMin + std::min<std::size_t>(syncs, 1) + each;
@@ -61,7 +62,9 @@ DescriptorCheck::DescriptorCheck(FileSystem& files, const LogRegistry& registry,
   if (limit_ == std::numeric_limits<std::size_t>::max()) return;
   std::size_t internal = 0;
   std::vector<std::string> directories;
+  std::size_t logs = planned.existing + planned.created;
   for (LogSummary& log : registry.summaries()) {
+    ++logs;
     if (log.open) directories.push_back(std::move(log.directory));
     if (is_internal_topic(log.name.topic)) {
       ++internal;
@@ -74,7 +77,7 @@ DescriptorCheck::DescriptorCheck(FileSystem& files, const LogRegistry& registry,
     ++needed_;  // for a file that is open briefly
     return;
   }
-  needed_ += temporary_descriptors(files, planned);
+  needed_ += temporary_descriptors(files, planned, logs);
   // The descriptors in use include one for each open log.
   const std::size_t further = needed_ - directories.size();
   const std::optional<std::size_t> used = used_if_there_is_room(further + planned.created, limit_);

@@ -143,6 +143,17 @@ TEST_F(FreeDescriptors, OneIsKeptForEachThreadThatOpensLogs) {
   EXPECT_OK(create_topic(*store, available - 4));
 }
 
+TEST_F(FreeDescriptors, NoneIsKeptForThreadsThatHaveNoLogToOpen) {
+  const std::int32_t available = count_free();
+  StoreOptions with_threads = options();
+  with_threads.recovery_threads = 64;
+  ASSERT_LT(available / 2, 64);
+  const std::shared_ptr<Store> store = Store::open(with_threads).value();
+
+  EXPECT_FALSE(create_topic(*store, available / 2 + 1).ok());
+  EXPECT_OK(create_topic(*store, available / 2));
+}
+
 TEST_F(FreeDescriptors, AreNotReducedByOneAboveTheLimit) {
   const std::int32_t available = count_free();
   ASSERT_NO_FATAL_FAILURE(TearDown());
