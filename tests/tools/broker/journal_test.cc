@@ -205,6 +205,18 @@ TEST_F(BrokerJournal, CopiesTheLastBytesOfTheFilesWhileTheirOwnBudgetLasts) {
   EXPECT_EQ(client_.file_bytes(), std::ssize(batch_of({value}).bytes()));
 }
 
+TEST_F(BrokerJournal, SendsTheLastBytesOfManyPartitionsPartlyAsFileRanges) {
+  const std::string value(50'000, 'v');
+  produce(kPartitionCount, value);
+  for (const auto& partition : sim_.broker().topics().find("t")->partitions)
+    ASSERT_OK(partition->log->flush());
+  const auto batch_bytes = std::ssize(batch_of({value}).bytes());
+
+  EXPECT_EQ(fetch(1, kPartitionCount), std::size_t{kPartitionCount});
+
+  EXPECT_EQ(client_.file_bytes(), (kPartitionCount - (1 << 20) / batch_bytes) * batch_bytes);
+}
+
 TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
   const auto disk = std::make_shared<SimDisk>();
   std::vector<std::byte> stored = testing::stored_batch(0, 10);
