@@ -20,7 +20,9 @@
 // Two cases take precedence over the table:
 // - If the batches' producer id and epoch are in the record's `interrupted` list, they are aborted.
 //   A `Producer` can write before the record that adds the partition is durable, so the record need
-//   not show that transaction at all. A commit would have removed it from the list.
+//   not show that transaction at all. A commit would have removed it from the list. The survey
+//   first adds the record's current epoch if its producer may write in that way, as a coordinator
+//   does when it loads the record. An Empty or Complete record then aborts a difference of 0.
 // - Otherwise they stay open if the transaction is in doubt (two-phase commit), or if the id does
 //   not belong to a `Producer`. The application or a broker's coordinator ends those.
 //
