@@ -109,7 +109,7 @@ def parse_broker(run: dict[str, Any]) -> Figures:
             detail = f"cached, in batches of {run['batch']}"
         case "broker-restart":
             place, title, unit = 3, "Restart after a kill", RESTART_UNIT
-            detail = f"{partitions()}; includes Kafka's 9 s session timeout"
+            detail = f"{partitions()}; with Kafka's JVM start and a 2 s session"
             key, factor = "restart_ms", 1e-3
         case other:
             raise InputError(f"unknown workload {other!r}")
@@ -154,6 +154,8 @@ def parse_cold_read(
         (positive(engine, "cold_logs"), "cold") if "cold_logs" in engine else (1, "read")
     )
     detail = f"{count:,} of {logs:,} logs"
+    if prefix == "cold":
+        detail += "; RocksDB fully compacted"
     row = Row((LOG_SECTION, 1, logs, count), "Cold read", detail, "MB/s", LOG_ENGINES)
     return row, engine, f"{prefix}_bytes", 1e-3 / positive(engine, f"{prefix}_ms")
 

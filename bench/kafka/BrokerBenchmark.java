@@ -214,8 +214,7 @@ public final class BrokerBenchmark {
   private Broker kafka(String name, String... settings) throws Exception {
     Kafka kafka = new Kafka(box, box.path(name), settings);
     if (authority != null) {
-      kafka.set("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
-          "socket.send.buffer.bytes=-1", "socket.receive.buffer.bytes=-1");
+      kafka.set("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT");
     }
     return kafka.set(tlsSettings(kafka.port(), "listeners=" + kafka.setting("listeners")))
         .startForBenchmark();

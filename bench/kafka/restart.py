@@ -70,6 +70,9 @@ class Broker:
             f"controller.quorum.voters=1@127.0.0.1:{controller}",
             "controller.listener.names=CONTROLLER",
             "num.recovery.threads.per.data.dir=8",
+            # A restarted broker cannot register until its earlier session has expired.
+            "broker.session.timeout.ms=2000",
+            "broker.heartbeat.interval.ms=300",
         ]
         if self.flushes_each_append:
             settings.append("log.flush.interval.messages=1")

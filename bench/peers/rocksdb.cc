@@ -36,6 +36,16 @@ void tune_for_logs(rocksdb_options_t* options, std::int64_t memtable_bytes) {
   ONCELOG_LOADED(rocksdb_options_set_enable_blob_files)(options, 1);
 }
 
+/// Without blob files, a compaction makes each log contiguous. Large blocks need few requests.
+void tune_for_cold_reads(rocksdb_options_t* options) {
+  ONCELOG_LOADED(rocksdb_options_set_enable_blob_files)(options, 0);
+  rocksdb_block_based_table_options_t* const table =
+      ONCELOG_LOADED(rocksdb_block_based_options_create)();
+  ONCELOG_LOADED(rocksdb_block_based_options_set_block_size)(table, 128 << 10);
+  ONCELOG_LOADED(rocksdb_options_set_block_based_table_factory)(options, table);
+  ONCELOG_LOADED(rocksdb_block_based_options_destroy)(table);
+}
+
 void evict_files(const std::string& directory) {
   for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     const int file = ::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC);
@@ -116,6 +126,8 @@ void measure_rocksdb_groups(const baseline::Arguments& arguments) {
   const baseline::GroupLoad load(arguments);
   rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();
   tune_for_logs(options, load.journal_bytes);
+  const std::int64_t cold_logs = std::min(arguments.number("cold-read", 0), load.logs);
+  if (cold_logs > 0) tune_for_cold_reads(options);
   auto db = std::make_unique<RocksDb>(arguments.text("dir"), options);
   const std::string value(static_cast<std::size_t>(load.bytes), 'x');
   std::vector<std::uint64_t> next_offsets(static_cast<std::size_t>(load.logs));
@@ -130,12 +142,12 @@ void measure_rocksdb_groups(const baseline::Arguments& arguments) {
     ONCELOG_LOADED(rocksdb_writebatch_clear)(batch);
   };
   const auto cold_read = [&] {
-    const std::int64_t count = std::min(arguments.number("cold-read", 0), load.logs);
-    if (count <= 0) return std::string();
+    if (cold_logs <= 0) return std::string();
     db->flush();
+    ONCELOG_LOADED(rocksdb_compact_range)(db->handle(), nullptr, 0, nullptr, 0);
     db.reset();
     return read_cold_logs(arguments.text("dir"), next_offsets, value.size(),
-                          static_cast<std::size_t>(count));
+                          static_cast<std::size_t>(cold_logs));
   };
   // The third WAL file is the first that can be a recycled one.
   const std::int64_t warm_up_mib = arguments.number("warm-up-mib", 2 * load.journal_bytes >> 20);

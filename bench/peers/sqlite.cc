@@ -19,10 +19,11 @@ namespace {
 
 class Sqlite final : public Engine {
  public:
-  explicit Sqlite(const std::string& directory) {
+  explicit Sqlite(const std::string& directory, bool has_small_pages = false) {
     check(ONCELOG_LOADED(sqlite3_open_v2)(
         (directory + "/log.sqlite").c_str(), &db_,
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr));
+    if (has_small_pages) run("PRAGMA page_size=1024");
     run("PRAGMA journal_mode=WAL");
     run("PRAGMA synchronous=FULL");
     run("CREATE TABLE log(key INTEGER PRIMARY KEY, value BLOB)");
@@ -95,7 +96,8 @@ void measure_sqlite_at_rate(const baseline::Arguments& arguments) {
 void measure_sqlite_job(const baseline::Arguments& arguments) {
   const std::int64_t input_records =
       std::max<std::int64_t>(arguments.number("input-records", 72'500), 1);
-  Sqlite db(arguments.text("dir"));
+  const std::int64_t keys = arguments.number("keys", 0);
+  Sqlite db(arguments.text("dir"), keys > 0);
   db.run("PRAGMA locking_mode=EXCLUSIVE");
   db.run("CREATE TABLE output(value BLOB); CREATE TABLE position(id INTEGER PRIMARY KEY, next)");
   db.commit(0, static_cast<int>(input_records),
@@ -104,9 +106,9 @@ void measure_sqlite_job(const baseline::Arguments& arguments) {
   sqlite3_stmt* const insert = db.prepare("INSERT INTO output VALUES(?)");
   sqlite3_stmt* const save = db.prepare("REPLACE INTO position VALUES(1, ?)");
   db.check(ONCELOG_LOADED(sqlite3_bind_int64)(select, 2, arguments.number("records", 1)));
-  const std::int64_t keys = arguments.number("keys", 0);
-  // Like oncelog's table, the counts fit in memory.
-  if (keys > 0) db.run("PRAGMA cache_size=-262144");
+  // Like oncelog's table, the counts fit in memory. Each changed count writes a page to the WAL,
+  // and again at a checkpoint, so the pages are small and the checkpoints rare.
+  if (keys > 0) db.run("PRAGMA cache_size=-262144; PRAGMA wal_autocheckpoint=80000");
   db.run("CREATE TABLE counts(key INTEGER PRIMARY KEY, n INTEGER)");
   sqlite3_stmt* const upsert =
       db.prepare("INSERT INTO counts VALUES(?, 1) ON CONFLICT(key) DO UPDATE SET n = n + 1");

@@ -18,6 +18,8 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 const USAGE: &str = "usage: oncelog-raft-engine --dir D --logs N --group N --bytes N --ms N \
                      --journal-mib N --prefill-mib N [--warm-up-mib N] [--cold-read LOGS]";
 const INDEX_BYTES: usize = 8;
+/// An entry is read with its whole `LogBatch`, so a run with a cold read writes small ones.
+const COLD_READ_BATCH_ENTRIES: u64 = 16;
 
 /// An entry is a byte string that starts with its index.
 struct IndexedBytes;
@@ -72,6 +74,7 @@ struct Writer {
     entry: BytesValue,
     last_indexes: Vec<u64>,
     group: u64,
+    batch_entries: u64,
     random: u64,
 }
 
@@ -101,13 +104,20 @@ impl Writer {
             entry,
             last_indexes: vec![0; options.number("--logs")? as usize],
             group: options.number("--group")?,
+            batch_entries: match options.optional_number("--cold-read")? {
+                Some(_) => COLD_READ_BATCH_ENTRIES,
+                None => u64::MAX,
+            },
             random: 1,
         })
     }
 
     /// Appends one group durably.
     fn commit(&mut self) -> Outcome<()> {
-        for _ in 0..self.group {
+        for added in 0..self.group {
+            if added > 0 && added % self.batch_entries == 0 {
+                self.engine.write(&mut self.batch, false)?;
+            }
             // xorshift64
             self.random ^= self.random << 13;
             self.random ^= self.random >> 7;

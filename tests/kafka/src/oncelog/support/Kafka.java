@@ -137,7 +137,8 @@ public final class Kafka implements Broker {
     return set("num.network.threads=3", "num.io.threads=8", "background.threads=10",
             "broker.heartbeat.interval.ms=2000", "broker.session.timeout.ms=9000",
             "log.segment.delete.delay.ms=100", "log.initial.task.delay.ms=0",
-            "add.partitions.to.txn.retry.backoff.ms=1")
+            "add.partitions.to.txn.retry.backoff.ms=1", "socket.send.buffer.bytes=-1",
+            "socket.receive.buffer.bytes=-1")
         .startWith("java", "-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
             "-XX:InitiatingHeapOccupancyPercent=35", "-cp", System.getProperty("java.class.path"));
   }
