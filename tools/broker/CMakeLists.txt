@@ -136,6 +136,7 @@ add_library(oncelog_broker STATIC
   replication/stall_watch.cc
   replication/survey_role.cc
   replication/tiering_exit.cc
+  requests/copied_records.cc
   requests/disk_backlog.cc
   requests/frame.cc
   requests/peer.cc

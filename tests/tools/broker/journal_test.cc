@@ -1,4 +1,6 @@
 // The broker on the shared journal: its default, its flushes, and fetches from memory.
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
@@ -205,18 +207,6 @@ TEST_F(BrokerJournal, CopiesTheLastBytesOfTheFilesWhileTheirOwnBudgetLasts) {
   EXPECT_EQ(client_.file_bytes(), std::ssize(batch_of({value}).bytes()));
 }
 
-TEST_F(BrokerJournal, SendsTheLastBytesOfManyPartitionsPartlyAsFileRanges) {
-  const std::string value(50'000, 'v');
-  produce(kPartitionCount, value);
-  for (const auto& partition : sim_.broker().topics().find("t")->partitions)
-    ASSERT_OK(partition->log->flush());
-  const auto batch_bytes = std::ssize(batch_of({value}).bytes());
-
-  EXPECT_EQ(fetch(1, kPartitionCount), std::size_t{kPartitionCount});
-
-  EXPECT_EQ(client_.file_bytes(), (kPartitionCount - (1 << 20) / batch_bytes) * batch_bytes);
-}
-
 TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
   const auto disk = std::make_shared<SimDisk>();
   std::vector<std::byte> stored = testing::stored_batch(0, 10);
@@ -234,6 +224,30 @@ TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
   EXPECT_EQ(client.file_bytes(), std::ssize(stored));
   EXPECT_NE(sim.broker().store().metrics_text().value().find("oncelog_damaged_logs 0\n"),
             std::string::npos);
+}
+
+TEST(CopiedRecordsTest, ReuseTheMemoryOfTheLastResponse) {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+  GTEST_SKIP() << "the sanitizer replaces the allocator";
+#endif
+  const auto faults_of_response = [] {
+    rusage before{};
+    ::getrusage(RUSAGE_THREAD, &before);
+    {
+      std::vector<RecordSet> partitions(40, {.copied = std::vector<std::byte>(50'000)});
+      Wire wire(WireFormat{});
+      for (RecordSet& records : partitions)
+        wire.records(records);
+    }
+    rusage after{};
+    ::getrusage(RUSAGE_THREAD, &after);
+    return after.ru_minflt - before.ru_minflt;
+  };
+  keep_memory_between_responses();
+  faults_of_response();
+  faults_of_response();
+
+  EXPECT_LT(faults_of_response(), 100);
 }
 
 TEST(CopiedRecordsTest, AreCountedUntilTheMessageIsDestroyed) {

@@ -30,6 +30,7 @@
 #include "tools/broker/net/line_writer.h"
 #include "tools/broker/net/network_threads.h"
 #include "tools/broker/net/progress_watch.h"
+#include "tools/broker/requests/copied_records.h"
 #include "tools/broker/server/server.h"
 #include "tools/broker/settings/directory_settings.h"
 #include "tools/broker/settings/settings_reader.h"
@@ -282,6 +283,7 @@ Status serve(const ServeArguments& arguments) {
                      GivenSettings::load(arguments.config_file, arguments.overrides));
   ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments, settings));
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
+  broker::keep_memory_between_responses();
   ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options, settings));
   ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
   warn_of_weak_security(options, sockets);

@@ -37,4 +37,7 @@ class CopiedRecords {
       std::make_shared<std::atomic<std::int64_t>>(0);
 };
 
+/// Call it once in a process, before it serves fetches.
+void keep_memory_between_responses();
+
 }  // namespace oncelog::tools::broker

@@ -1,7 +1,6 @@
 // Reads the partitions of one Fetch response, for a consumer or a follower.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -40,17 +39,12 @@ struct FetchBudgets {
 /// THREADS  `loop`, which it never blocks.
 class PartitionReader {
  public:
-  /// The copies of files in one response. For more, the allocator returns the memory to the kernel
-  /// after each response, and the page faults cost more than `sendfile`.
-  static constexpr std::int64_t kRemainderBytesMax = 1 << 20;
-
   PartitionReader(Loop& loop, Isolation isolation, std::int64_t bytes_min, std::int64_t bytes_max,
                   const FetchBudgets& budgets)
       : held_(budgets.held),
         local_{budgets.copied, budgets.copied.allowance()},
         remote_{budgets.remote, budgets.remote.allowance()},
-        remainders_{budgets.remainders,
-                    std::min(budgets.remainders.allowance(), kRemainderBytesMax)},
+        remainders_{budgets.remainders, budgets.remainders.allowance()},
         loop_(loop),
         isolation_(isolation),
         bytes_min_(bytes_min),
