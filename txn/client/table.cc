@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "storage/base/xxh3.h"
 #include "txn/client/producer_core.h"
 #include "txn/client/table_changelog.h"
 #include "txn/client/table_entries.h"
@@ -134,9 +133,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
       ONCELOG_TRY_ASSIGN(const Offset compacted_end, run_and_wait<Offset>(log_->route(), [&] {
                            return shrinker.compacted_end();
                          }));
-      const std::string seed =
-          log_->name().topic + ' ' + std::to_string(log_->view().offsets().written_end);
-      entries_ = TableEntries(xxh3_64(std::as_bytes(std::span(seed))));
+      entries_ = TableEntries();
       LiveState kept;
       const auto apply = [&](std::span<const ConsumedRecord> changes) {
         entries_.restore(changes);

@@ -15,8 +15,6 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kTableSlotsMin = 16;
-/// 2^64 divided by the golden ratio. The product's high bits depend on all bits of the factor.
-constexpr std::uint64_t kTableHashFactor = 0x9e3779b97f4a7c15;
 
 }  // namespace
 
@@ -25,7 +23,7 @@ TableEntry::TableEntry(std::string_view key, Value value) {
   ONCELOG_ASSERT(key.size() <= kBytesMax && value.value_or("").size() <= kBytesMax);
   header_.reset(new (::operator new(sizeof(Header) + key.size())) Header());
   header_->key_bytes = key.size() & kBytesMax;
-  std::ranges::copy(key, bytes());
+  std::ranges::copy(key, reinterpret_cast<char*>(header_.get() + 1));
   set_value(value);
 }
 
@@ -39,11 +37,10 @@ std::int64_t TableEntry::record_bytes(std::string_view key, Value value) {
   return kFramingBytes + std::ssize(key) + (value ? std::ssize(*value) : 0);
 }
 
-TableEntry::Value TableEntry::value() const {
-  if (header_->value_bytes < 0) return std::nullopt;
-  const bool is_outside = header_->value_bytes > kInlineBytesMax;
-  return std::string_view(is_outside ? header_->value.outside : header_->value.inside.data(),
-                          static_cast<std::size_t>(header_->value_bytes));
+TableEntry::Value TableEntry::Header::stored_value() const {
+  if (value_bytes < 0) return std::nullopt;
+  return std::string_view(value_bytes > kInlineBytesMax ? value.outside : value.inside.data(),
+                          static_cast<std::size_t>(value_bytes));
 }
 
 void TableEntry::set_value(Value value) {
@@ -64,12 +61,26 @@ void TableEntry::swap_value(TableEntry& other) {
   other.set_uncommitted(was_uncommitted);
 }
 
-TableEntries::TableEntries(std::uint64_t seed) : seed_((seed + 1) * kTableHashFactor) {
+void TableEntryList::add(const TableEntry& entry) {
+  TableEntry::Header* const added = entry.header_.get();
+  added->previous = last_;
+  added->next = nullptr;
+  (last_ == nullptr ? first_ : last_->next) = added;
+  last_ = added;
+}
+
+void TableEntryList::remove(const TableEntry& entry) {
+  const TableEntry::Header& removed = *entry.header_;
+  (removed.previous == nullptr ? first_ : removed.previous->next) = removed.next;
+  (removed.next == nullptr ? last_ : removed.next->previous) = removed.previous;
+}
+
+TableEntries::TableEntries() {
   resize(kTableSlotsMin);
 }
 
-std::uint64_t TableEntries::hash_of(std::string_view key) const {
-  return (xxh3_64(std::as_bytes(std::span(key))) ^ seed_) * kTableHashFactor;
+std::uint64_t TableEntries::hash_of(std::string_view key) {
+  return xxh3_64(std::as_bytes(std::span(key)));
 }
 
 /// Returns the key's slot, or the free slot for it.
@@ -85,19 +96,6 @@ TableEntry::Value TableEntries::find(std::string_view key) const {
   return entry ? entry.value() : std::nullopt;
 }
 
-/// A program may take the first few entries of a scan and erase them, as a queue or a cache does.
-/// With a fixed start, each scan would pass all the slots that the earlier ones have emptied. So
-/// the start is a random entry, which changes with each erasure. Changes of values keep the order.
-/// REQUIRES: there is a key with a value.
-std::size_t TableEntries::first_to_visit() const {
-  ONCELOG_ASSERT(keys_ > 0);
-  for (std::uint64_t draw = erasures_;;) {
-    draw = draw * kTableHashFactor + 1;  // has the full period, so it reaches every slot
-    const TableEntry& entry = slots_[home_of(draw)].entry;
-    if (entry && entry.value()) return home_of(draw);
-  }
-}
-
 void TableEntries::count(const TableEntry& entry, std::int64_t sign) {
   if (!entry || !entry.value()) return;
   keys_ += sign;
@@ -107,20 +105,24 @@ void TableEntries::count(const TableEntry& entry, std::int64_t sign) {
 /// Fills a free slot. Invalidates all indexes.
 void TableEntries::insert(std::size_t index, std::uint64_t hash, TableEntry entry) {
   count(entry, 1);
+  if (entry.value()) with_values_.add(entry);
   slots_[index] = {hash, std::move(entry)};
   if (++used_ > slots_.size() / 4 * 3) resize(2 * slots_.size());
 }
 
 /// The slot keeps its key, because a caller may still have a view of it from `for_each`.
 void TableEntries::swap_value(std::size_t index, TableEntry& other) {
-  count(slots_[index].entry, -1);
-  slots_[index].entry.swap_value(other);
-  if (other.value() && !slots_[index].entry.value()) ++erasures_;
-  count(slots_[index].entry, 1);
+  TableEntry& entry = slots_[index].entry;
+  if (entry.value() && !other.value()) with_values_.remove(entry);
+  if (!entry.value() && other.value()) with_values_.add(entry);
+  count(entry, -1);
+  entry.swap_value(other);
+  count(entry, 1);
 }
 
 /// Moves later entries into the gap, so that a search can end at the first free slot.
 void TableEntries::remove(std::size_t index) {
+  if (slots_[index].entry.value()) with_values_.remove(slots_[index].entry);
   count(std::exchange(slots_[index].entry, {}), -1);
   --used_;
   const std::size_t mask = slots_.size() - 1;
@@ -135,11 +137,8 @@ void TableEntries::remove(std::size_t index) {
 void TableEntries::resize(std::size_t count) {
   Slots previous = std::exchange(slots_, Slots(count));
   shift_ = std::countl_zero(std::uint64_t{count}) + 1;
-  const bool reseeds = count < previous.size();  // see the constructor
-  if (reseeds) seed_ = (seed_ + 1) * kTableHashFactor;
   for (Slot& slot : previous) {
     if (!slot.entry) continue;
-    if (reseeds) slot.hash = hash_of(slot.entry.key());
     std::size_t index = home_of(slot.hash);
     while (slots_[index].entry)
       index = next_of(index);
@@ -155,6 +154,7 @@ void TableEntries::restore_one(const RecordView& record, std::uint64_t hash) {
   } else if (!entry) {
     insert(index, hash, TableEntry(record.key_string(), record.value_string()));
   } else {
+    if (!entry.value()) with_values_.add(entry);
     count(entry, -1);
     entry.set_value(record.value_string());
     count(entry, 1);
@@ -218,7 +218,6 @@ void TableEntries::free_slots() {
     const std::size_t index = index_of(erased.key(), hash_of(erased.key()));
     if (slots_[index].entry && !slots_[index].entry.value()) remove(index);
   }
-  // Otherwise `for_each` would keep the cost of the table's largest size.
   const std::size_t enough = std::max(kTableSlotsMin, std::bit_ceil(2 * used_));
   if (8 * enough <= slots_.size()) resize(enough);
 }

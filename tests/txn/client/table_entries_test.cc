@@ -46,20 +46,34 @@ TableEntries numbered_entries(int count) {
   return entries;
 }
 
-/// A long run of emptied slots would be passed by every later scan.
-TEST(TableEntries, DoNotEmptyAdjacentSlotsIfEachScanErasesItsFirstKey) {
+TEST(TableEntries, KeepTheirOrderWhileOthersAreErasedAndTheSlotsShrink) {
   TableEntries entries = numbered_entries(10'000);
-  const std::vector<std::string> order = keys_in_order(entries, 10'000);
+  std::vector<std::string> kept;
 
-  for (int i = 0; i < 5000; ++i)
-    entries.change(TableEntry(keys_in_order(entries, 1).at(0), std::nullopt));
-
-  int run = 0;
-  for (const std::string& key : order) {
-    run = entries.find(key) ? 0 : run + 1;
-    ASSERT_LT(run, 50);
+  for (const std::string& key : keys_in_order(entries, 10'000)) {
+    if (key.ends_with("00")) {
+      kept.push_back(key);
+    } else {
+      entries.change(TableEntry(key, std::nullopt));
+    }
   }
-  EXPECT_EQ(entries.keys(), 5000);
+
+  EXPECT_EQ(keys_in_order(entries, 10'000), kept);
+  entries.end_transaction(true);
+  entries.free_slots();
+  EXPECT_EQ(keys_in_order(entries, 10'000), kept);
+}
+
+/// If the order followed the hashes, a cache would keep only keys that compete for the same slots.
+TEST(TableEntries, AreVisitedInTheOrderOfTheirInsertion) {
+  TableEntries entries = numbered_entries(1000);
+
+  for (int next = 1000; next < 3000; ++next) {
+    const std::string oldest = keys_in_order(entries, 1).at(0);
+    ASSERT_EQ(oldest, std::to_string(next - 1000));
+    entries.change(TableEntry(oldest, std::nullopt));
+    entries.change(TableEntry(std::to_string(next), "v"));
+  }
 }
 
 TEST(TableEntries, KeepTheirOrderWhenValuesChange) {
