@@ -22,7 +22,7 @@ TEST(FileRanges, OfLargeBatchesBetweenSmallOnesReadLittleButTheHeaders) {
       [&](CostWorld&) { EXPECT_EQ(log->fetch(all, buffer).value().next_offset, 40); });
 
   EXPECT_GT(cost.read_bytes, 0);
-  EXPECT_LE(cost.read_bytes, 16'384);
+  EXPECT_LE(cost.read_bytes, 24 * 4096);  // a page for each of the 20 pairs, and the search
 }
 
 class CountedDecodings : public DecodedFiles {

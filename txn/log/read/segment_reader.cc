@@ -24,10 +24,8 @@ constexpr std::int64_t kReadBytesMax = (1 << 20) + kLeadBytesMax;
 constexpr std::int64_t kHeaderChunkBytes = 4096;
 /// The largest read for the headers of file ranges. The scanner adds up to 64 bytes to align it.
 constexpr std::int64_t kHeaderRunBytes = (64 << 10) - 64;
-/// From this size on, a system call for each header costs less than copying the batches.
+/// From this size on, a small read for each header costs less than copying the batches.
 constexpr std::int64_t kLargeBatchBytes = 6 << 10;
-/// Read with each header of large batches, so that a marker does not need a read of its own.
-constexpr std::int64_t kMarkerBytesMax = 128;
 /// How far before the wanted batch the one question to the page cache may begin.
 constexpr std::int64_t kLookBackBytesMax = 64 << 10;
 
@@ -385,7 +383,7 @@ Status SegmentReader::extend_range(SegmentScanner& scanner) {
     // The page's mean size decides, because small markers often lie between large batches.
     const bool are_large =
         page_.stored_bytes() >= static_cast<std::int64_t>(page_.count()) * kLargeBatchBytes;
-    const std::int64_t ahead_max = are_large ? kMarkerBytesMax : kHeaderRunBytes - kHeaderBytes;
+    const std::int64_t ahead_max = (are_large ? kHeaderChunkBytes : kHeaderRunBytes) - kHeaderBytes;
     scanner.set_chunk_bytes(
         static_cast<std::size_t>(kHeaderBytes + std::clamp<std::int64_t>(room(), 0, ahead_max)));
   }
