@@ -144,14 +144,15 @@ TEST_F(FreeDescriptors, OneIsKeptForEachThreadThatOpensLogs) {
 }
 
 TEST_F(FreeDescriptors, NoneIsKeptForThreadsThatHaveNoLogToOpen) {
-  const std::int32_t available = count_free();
+  std::vector<UniqueFd> taken;
+  for (std::int32_t available = count_free(); available > 20; --available)
+    taken.emplace_back(::open(home_.path().c_str(), O_PATH | O_CLOEXEC));
   StoreOptions with_threads = options();
   with_threads.recovery_threads = 64;
-  ASSERT_LT(available / 2, 64);
   const std::shared_ptr<Store> store = Store::open(with_threads).value();
 
-  EXPECT_FALSE(create_topic(*store, available / 2 + 1).ok());
-  EXPECT_OK(create_topic(*store, available / 2));
+  EXPECT_FALSE(create_topic(*store, 11).ok());
+  EXPECT_OK(create_topic(*store, 10));
 }
 
 TEST_F(FreeDescriptors, AreNotReducedByOneAboveTheLimit) {
