@@ -61,7 +61,7 @@ case $row in
   produce-1) with_environment brokers run '1 partition' ;;
   produce-64) with_environment brokers run '64 partitions' ;;
   transactions) with_environment brokers run transactions 60 ;;
-  backlog) with_environment brokers backlog kB ;;
+  backlog) with_environment brokers backlog "" ;;
   broker-restart) with_environment broker_restarts ;;
   job-500) job 8000 --records 500 ;;
   job-1) job 3000 --records 1 ;;
