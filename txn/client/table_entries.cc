@@ -15,6 +15,7 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kTableSlotsMin = 16;
+constexpr std::uint64_t kTableHashFactor = 0x9e3779b97f4a7c15;  // 2^64 divided by the golden ratio
 
 }  // namespace
 
@@ -79,8 +80,10 @@ TableEntries::TableEntries() {
   resize(kTableSlotsMin);
 }
 
+/// A program may shard its keys by ranges of XXH3, so that all keys of a table share the high bits.
+/// The high bits of this product depend on all bits of the XXH3.
 std::uint64_t TableEntries::hash_of(std::string_view key) {
-  return xxh3_64(std::as_bytes(std::span(key)));
+  return xxh3_64(std::as_bytes(std::span(key))) * kTableHashFactor;
 }
 
 /// Returns the key's slot, or the free slot for it.

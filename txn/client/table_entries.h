@@ -99,6 +99,9 @@ class TableEntries {
  public:
   TableEntries();
 
+  /// Its high bits choose the key's slot.
+  static std::uint64_t hash_of(std::string_view key);
+
   std::int64_t keys() const { return keys_; }
   /// The sum of `TableEntry::record_bytes`.
   std::int64_t bytes() const { return bytes_; }
@@ -126,7 +129,6 @@ class TableEntries {
   };
   using Slots = std::vector<Slot, HugePageAllocator<Slot>>;
 
-  static std::uint64_t hash_of(std::string_view key);
   std::size_t home_of(std::uint64_t hash) const { return hash >> shift_; }
   std::size_t next_of(std::size_t index) const { return (index + 1) & (slots_.size() - 1); }
   std::size_t index_of(std::string_view key, std::uint64_t hash) const;

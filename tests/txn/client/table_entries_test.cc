@@ -1,14 +1,17 @@
 // A table's hash table and undo list, compared with a map.
 #include "txn/client/table_entries.h"
 
+#include <array>
 #include <map>
 #include <random>
+#include <span>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include "storage/base/xxh3.h"
 #include "tests/txn/client/table_fixture.h"
 
 namespace oncelog::testing::table_entries_test {
@@ -74,6 +77,19 @@ TEST(TableEntries, AreVisitedInTheOrderOfTheirInsertion) {
     entries.change(TableEntry(oldest, std::nullopt));
     entries.change(TableEntry(std::to_string(next), "v"));
   }
+}
+
+TEST(TableEntries, SpreadKeysThatWereShardedByRangesOfXxh3) {
+  std::array<int, 8> keys_per_eighth{};
+
+  for (int number = 0; number < 64'000; ++number) {
+    const std::string key = std::to_string(number);
+    if (xxh3_64(std::as_bytes(std::span(key))) >> 61 == 0)
+      ++keys_per_eighth.at(TableEntries::hash_of(key) >> 61);
+  }
+
+  for (const int keys : keys_per_eighth)
+    EXPECT_NEAR(keys, 1000, 200);
 }
 
 TEST(TableEntries, KeepTheirOrderWhenValuesChange) {
