@@ -32,10 +32,10 @@ program=$(command -v -- "${1:-}") || fail "the first argument must be the oncelo
 program=$(realpath "$program") disk=${2:-}
 command -v jq >/dev/null || fail "jq is not installed"
 
-known=(produce-1 produce-64 transactions broker-restart job-500 job-1 job-keys cold-read bulk-8
-  bulk-64 small-1024 latency)
+known=(transactions broker-restart job-500 job-1 job-keys cold-read bulk-8 bulk-64 small-1024
+  latency)
 case $disk in
-  fast-disk) known+=(backlog) ;;
+  fast-disk) known+=(produce-1 produce-64 backlog) ;;
   cloud-volume) known+=(small-10000 restart-1024 restart-10000) ;;
   *) fail "unknown disk '$disk'; expected fast-disk or cloud-volume" ;;
 esac

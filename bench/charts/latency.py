@@ -37,7 +37,7 @@ def draw_percentiles(axes: Axes, results: Results) -> None:
     axes.yaxis.set_major_formatter("{x:g}")
     axes.grid(axis="y", which="both", color="#eaeef2")
     axes.spines[["top", "right"]].set_visible(False)
-    axes.legend(frameon=False, loc="upper left")
+    axes.legend(frameon=False, loc="best")
 
 
 def draw_latency(disks: dict[str, Results]) -> Figure:

@@ -14,6 +14,7 @@ BROKER_ENGINES = ("oncelog", "Kafka", "Kafka, flush.messages=1")
 RESTART_ENGINES = ("oncelog", "RocksDB")
 JOB_ENGINES = ("oncelog", "SQLite")
 RATE_ENGINES = ("oncelog", "bare device", "RocksDB", "SQLite")
+BACKLOG_BATCHES = ("200 bytes", "1 kB", "16 kB")
 PERCENTILES = {"p50": "p50_us", "p90": "p90_us", "p99": "p99_us", "p99.9": "p99_9_us"}
 LATENCY_SAMPLES_MIN = 10_000  # leaves ten above the p99.9
 LATENCY_UNIT = "ms"
@@ -105,10 +106,13 @@ def parse_broker(run: dict[str, Any]) -> Figures:
         case "broker-transactions":
             place, title, detail, unit = 1, "Transactions", records(), "transactions/s"
         case "broker-backlog":
-            place, title, unit, key = 2, "A consumer's backlog", "MB/s", "mb_per_second"
+            if run["batch"] not in BACKLOG_BATCHES:
+                raise InputError(f"unknown batch {run['batch']!r}; expected {BACKLOG_BATCHES}")
+            place = 2 + BACKLOG_BATCHES.index(run["batch"])
+            title, unit, key = "A consumer's backlog", "MB/s", "mb_per_second"
             detail = f"cached, in batches of {run['batch']}"
         case "broker-restart":
-            place, title, unit = 3, "Restart after a kill", RESTART_UNIT
+            place, title, unit = 5, "Restart after a kill", RESTART_UNIT
             detail = f"{partitions()}; with Kafka's JVM start and a 2 s session"
             key, factor = "restart_ms", 1e-3
         case other:
