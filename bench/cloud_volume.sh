@@ -16,8 +16,8 @@ set -euo pipefail
 export LC_ALL=C
 
 # Logs, bytes per append and appends in flight; then the MiB of warm-up and the measured seconds of
-# oncelog, RocksDB and raft-engine. oncelog's journal must wrap around in each of the two periods,
-# and RocksDB must flush and compact many memtables. raft-engine defers no work.
+# oncelog, RocksDB and raft-engine. In each of the two periods, oncelog must append more than its
+# journal holds, and RocksDB must flush and compact many memtables. raft-engine defers no work.
 declare -A plans=(
   [bulk-8]="8 128000 16         600 8     256 15   64 3"
   [bulk-64]="64 16000 256       600 8     256 15   64 3"

@@ -32,10 +32,9 @@ program=$(command -v -- "${1:-}") || fail "the first argument must be the oncelo
 program=$(realpath "$program") disk=${2:-}
 command -v jq >/dev/null || fail "jq is not installed"
 
-known=(transactions broker-restart job-500 job-1 job-keys cold-read bulk-8 bulk-64 small-1024
-  latency)
+known=(transactions job-500 job-1 job-keys cold-read bulk-8 bulk-64 small-1024 latency)
 case $disk in
-  fast-disk) known+=(produce-1 produce-64 backlog) ;;
+  fast-disk) known+=(produce-1 produce-64 backlog broker-restart) ;;
   cloud-volume) known+=(small-10000 restart-1024 restart-10000) ;;
   *) fail "unknown disk '$disk'; expected fast-disk or cloud-volume" ;;
 esac
@@ -59,7 +58,7 @@ for row in "${rows[@]}"; do
   # The restart rows mount their own volumes.
   if [[ $disk == cloud-volume && $row != restart-* ]]; then
     case $row in
-      job-* | latency | transactions | broker-restart) size_mib=4000 ;;
+      job-* | latency | transactions) size_mib=4000 ;;
       *) size_mib=$((memory_half_mib < 14336 ? memory_half_mib : 14336)) ;;
     esac
     on_disk=("$program" bench slow-disk --preset cloud --size-mib "$size_mib" --)
