@@ -177,6 +177,33 @@ TEST_F(RebuiltTransactions, VerifyAcceptsTheAbortOfOneThatLostItsFirstSegment) {
   EXPECT_EQ(std::ranges::count(report.findings, Severity::kError, &VerifyFinding::severity), 0);
 }
 
+TEST_F(RebuiltTransactions, OneStaysEndedIfOnlyItsFirstSegmentComesBackAndIsCompacted) {
+  options_.cleanup_compact = true;
+  start();
+  put_in_transaction();
+  roll();
+  abort();
+  roll();
+  put();
+  roll();
+  const std::string first = "/a/t-0/" + file_name(FileKind::kLog, 0);
+  const std::vector<std::byte> bytes = machine_.disk().read_file(first).value();
+  delete_below(2);
+  machine_.kill();
+  ASSERT_OK(machine_.disk().write_file(first, bytes));
+  start();
+  pass_hours(48);
+  ASSERT_OK(log_->expire_producers());
+  put();
+  roll();
+  compact_fully();
+
+  restart_without("sidecar");
+
+  EXPECT_EQ(open_transactions(), Firsts{});
+  EXPECT_EQ(log_->offsets().last_stable, 4);
+}
+
 TEST_F(RebuiltTransactions, OneWithoutRecordsHasEndedInACompactedLog) {
   start_compacted();
   put_in_transaction();

@@ -71,9 +71,12 @@ Status Cleaner::begin_groups() {
   const std::vector<std::shared_ptr<LogSegment>>& segments = task_.list->segments;
   result_.cleaned_to = std::min(std::max(keys_->mapped_end(), result_.cleaned_from), task_.end);
   for (std::size_t i = 0; segments[i]->base_offset() < result_.cleaned_to; ++i) {
-    extents_.push_back({segments[i]->base_offset(), segments[i + 1]->base_offset(),
-                        segments[i]->size(), size_of(*task_.files, segments[i]->path(".index")),
-                        size_of(*task_.files, segments[i]->path(".timeindex"))});
+    const Offset base = segments[i]->base_offset();
+    const bool follows_gap = i > 0 && segments[i - 1]->next_offset() < base;
+    extents_.push_back({base, segments[i + 1]->base_offset(), segments[i]->size(),
+                        size_of(*task_.files, segments[i]->path(".index")),
+                        size_of(*task_.files, segments[i]->path(".timeindex")),
+                        follows_gap && base <= task_.log_start});
   }
   rules_.files = &files_;
   rules_.directory = task_.directory;

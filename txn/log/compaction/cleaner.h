@@ -31,6 +31,7 @@ struct CleaningTask {
   FileSystem* files = nullptr;
   std::string directory;
   std::shared_ptr<const SegmentList> list;
+  Offset log_start = 0;
   Offset first_dirty = 0;
   Offset end = 0;  ///< a segment's base offset
   LiveProducers producers;

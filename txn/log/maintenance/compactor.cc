@@ -209,6 +209,7 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
   task.files = env_.files;
   task.directory = metadata_.directory();
   task.list = segments_.view().segments();
+  task.log_start = segments_.local_start().offset;
   task.first_dirty = run.range.first_dirty;
   task.end = run.range.end;
   if (run.drops_undecodable) {
