@@ -2,8 +2,8 @@
 //
 // Batches below the log start may or may not be remembered, through a snapshot or a partly deleted
 // segment. So a producer's state must equal a replay of its batches from some offset that is not
-// above the log start. In a compacted log, an open transaction may also have lost its batches
-// in deleted segments, and has then ended if it has no other.
+// above the log start. In a compacted log, an open transaction may also have lost its batches in
+// the segments that were deleted when it was rebuilt, and has then ended if it has no other.
 #include <algorithm>
 
 #include "tools/torture/check/log_check.h"
@@ -68,7 +68,9 @@ void LogCheck::check_state() {
 
 void LogCheck::check_producers(const LogState& state) {
   out_.logs[number_].forgotten = history_.forgotten;
-  if (!state.segments.empty()) first_base_ = state.segments.front().base_offset;
+  // A crash can bring deleted segments back, so the first segment is not the limit.
+  for (const SegmentInfo& segment : state.segments)
+    if (segment.base_offset <= offsets_.log_start) deleted_below_ = segment.base_offset;
   bool is_known_otherwise = false;
   for (const ReplayedProducer& expected : replay_.producers()) {
     const ProducerInfo* const actual = find(state.producers, expected.id);
@@ -99,7 +101,10 @@ bool LogCheck::learn(ProducerId id, const ProducerInfo* actual) {
   if (!found && log_.options().cleanup_compact) {
     const auto earlier = std::ranges::find(forgotten, id, &Forgotten::producer);
     if (earlier != forgotten.end()) found = explain({id, 0, {}, earlier->settled}, actual);
-    if (!found) found = explain({id, 0, {}, deleted_of_open_transaction(id)}, actual);
+    // More segments may have been deleted between the rebuild and this check.
+    for (std::vector<Offset> lost = deleted_of_open_transaction(id); !found && !lost.empty();
+         lost.pop_back())
+      found = explain({id, 0, {}, lost}, actual);
   }
   if (!found) return false;
   std::erase_if(forgotten, [id](const Forgotten& entry) { return entry.producer == id; });
@@ -129,7 +134,7 @@ std::vector<Offset> LogCheck::deleted_of_open_transaction(ProducerId id) {
   for (std::size_t i = 0; i < count_; ++i) {
     const SentBatch& batch = history_.batches[i];
     if (batch.sent.producer_id == id && shorter_.fates()[i].fate == Fate::kOpen &&
-        batch.last_offset() < first_base_)
+        batch.last_offset() < deleted_below_)
       offsets.push_back(batch.last_offset());
   }
   return offsets;
