@@ -48,6 +48,22 @@ class RebuiltTransactions : public ProducerHistory {
     delete_below(log_start);
     compact_fully();
   }
+  /// Deletes the records below `log_start`, and crashes so that these segments come back.
+  void crash_while_deleting(Offset log_start, const std::vector<Offset>& restored) {
+    const auto before = machine_.disk().clone();
+    delete_below(log_start);
+    machine_.kill();
+    for (const Offset base : restored) {
+      const std::string path = "/a/t-0/" + file_name(FileKind::kLog, base);
+      ASSERT_OK(machine_.disk().write_file(path, before->read_file(path).value()));
+    }
+  }
+  void put_segments(int count) {
+    for (int segment = 0; segment < count; ++segment) {
+      put();
+      roll();
+    }
+  }
   Firsts open_in_copy(const std::string& data_dir) {
     SimMachine other(machine_.disk().clone());
     return open_in(open_on(other, data_dir)->state().value());
@@ -184,13 +200,8 @@ TEST_F(RebuiltTransactions, OneStaysEndedIfOnlyItsFirstSegmentComesBackAndIsComp
   roll();
   abort();
   roll();
-  put();
-  roll();
-  const std::string first = "/a/t-0/" + file_name(FileKind::kLog, 0);
-  const std::vector<std::byte> bytes = machine_.disk().read_file(first).value();
-  delete_below(2);
-  machine_.kill();
-  ASSERT_OK(machine_.disk().write_file(first, bytes));
+  put_segments(1);
+  crash_while_deleting(2, {0});
   start();
   pass_hours(48);
   ASSERT_OK(log_->expire_producers());
@@ -202,6 +213,52 @@ TEST_F(RebuiltTransactions, OneStaysEndedIfOnlyItsFirstSegmentComesBackAndIsComp
 
   EXPECT_EQ(open_transactions(), Firsts{});
   EXPECT_EQ(log_->offsets().last_stable, 4);
+}
+
+TEST_F(RebuiltTransactions, CompactionKeepsOnlyTheLastGapBelowTheLogStart) {
+  options_.cleanup_compact = true;
+  start();
+  put_segments(8);
+  crash_while_deleting(6, {0, 2, 4});
+  start();
+
+  compact_fully();
+
+  const LogState state = log_->state().value();
+  std::vector<Offset> bases(state.segments.size());
+  std::ranges::transform(state.segments, bases.begin(), &SegmentInfo::base_offset);
+  EXPECT_EQ(bases, (std::vector<Offset>{0, 6, 8}));
+}
+
+TEST_F(RebuiltTransactions, ATruncationDoesNotReopenOneFromASegmentThatCameBack) {
+  options_.cleanup_compact = true;
+  options_.delete_retention_ms = 1000;
+  start();
+  put_in_transaction();
+  roll();
+  put_segments(2);
+  crash_while_deleting(2, {0});
+  remove_files("sidecar");
+  start();
+  abort();
+  put_segments(1);
+  pass_hours(48);
+  ASSERT_OK(log_->expire_producers());
+  put();
+  put_segments(1);
+  compact_fully();
+  expect_everywhere_after_truncation(6, {});
+}
+
+TEST_F(RebuiltTransactions, OneFromASegmentThatCameBackStaysOpenInALogThatWasNeverCompacted) {
+  start();
+  put_in_transaction();
+  roll();
+  put_segments(3);
+  crash_while_deleting(2, {0});
+  remove_files("sidecar");
+  start();
+  expect_everywhere_after_truncation(3, {0});
 }
 
 TEST_F(RebuiltTransactions, OneWithoutRecordsHasEndedInACompactedLog) {

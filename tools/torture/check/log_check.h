@@ -83,8 +83,9 @@ class LogCheck {
   Replay& shorter_;  ///< of a suffix of the batches
   CheckResult& out_;
   LogOffsets offsets_;
-  Offset deleted_below_ = 0;  ///< the base offset of the segment that holds the log start
-  std::size_t first_ = 0;     ///< first batch of the history that reaches the log start
+  /// The base offset of the segment that holds the log start.
+  Offset deleted_below_ = 0;
+  std::size_t first_ = 0;  ///< first batch of the history that reaches the log start
   std::size_t count_ = 0;  ///< the number of the history's batches that survived, with deleted ones
   /// The data batches that are visible under read_committed, as indexes into the history.
   std::vector<std::size_t> visible_;

@@ -71,12 +71,9 @@ Status Cleaner::begin_groups() {
   const std::vector<std::shared_ptr<LogSegment>>& segments = task_.list->segments;
   result_.cleaned_to = std::min(std::max(keys_->mapped_end(), result_.cleaned_from), task_.end);
   for (std::size_t i = 0; segments[i]->base_offset() < result_.cleaned_to; ++i) {
-    const Offset base = segments[i]->base_offset();
-    const bool follows_gap = i > 0 && segments[i - 1]->next_offset() < base;
-    extents_.push_back({base, segments[i + 1]->base_offset(), segments[i]->size(),
-                        size_of(*task_.files, segments[i]->path(".index")),
-                        size_of(*task_.files, segments[i]->path(".timeindex")),
-                        follows_gap && base <= task_.log_start});
+    extents_.push_back({segments[i]->base_offset(), segments[i + 1]->base_offset(),
+                        segments[i]->size(), size_of(*task_.files, segments[i]->path(".index")),
+                        size_of(*task_.files, segments[i]->path(".timeindex"))});
   }
   rules_.files = &files_;
   rules_.directory = task_.directory;
@@ -97,7 +94,8 @@ Status Cleaner::begin_groups() {
 void Cleaner::begin_group() {
   ONCELOG_ASSERT(!group_ && next_ < extents_.size());
   const std::span<const SegmentExtent> rest = std::span(extents_).subspan(next_);
-  const GroupLimits limits{task_.options.segment_bytes, task_.options.segment_index_bytes};
+  const GroupLimits limits{task_.options.segment_bytes, task_.options.segment_index_bytes,
+                           task_.boundary};
   const std::size_t count = group_size(rest, limits);
   const auto first = task_.list->segments.begin() + static_cast<std::ptrdiff_t>(next_);
   group_.emplace(rules_, *walk_, buffer_,

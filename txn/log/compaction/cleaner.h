@@ -31,9 +31,9 @@ struct CleaningTask {
   FileSystem* files = nullptr;
   std::string directory;
   std::shared_ptr<const SegmentList> list;
-  Offset log_start = 0;
   Offset first_dirty = 0;
-  Offset end = 0;  ///< a segment's base offset
+  Offset end = 0;               ///< a segment's base offset
+  Offset boundary = kNoOffset;  ///< see GroupLimits
   LiveProducers producers;
   LogOptions options;
   TimestampMs now_ms = 0;

@@ -18,7 +18,7 @@ std::size_t group_size(std::span<const SegmentExtent> segments, const GroupLimit
                       sum.offset_index_bytes <= limits.index_bytes &&
                       sum.time_index_bytes <= limits.index_bytes;
     const bool in_range = segment.bytes == 0 || segment.next_base - 1 - base <= kRelativeOffsetMax;
-    if (count > 0 && (!fits || !in_range || segment.follows_deleted_gap)) break;
+    if (count > 0 && (!fits || !in_range || segment.base_offset == limits.boundary)) break;
     ++count;
   }
   return count;

@@ -37,6 +37,20 @@ Status check_compaction_options(const TopicPartition& name, const CompactionOpti
       .at(to_string(name));
 }
 
+/// A crash during a deletion can bring a segment back without the next one, which had the markers
+/// of its transactions. Recovery therefore ignores the transactions before any gap between two
+/// segments below the log start. If compaction moved the gap inside a segment, they would stay open
+/// permanently. Only the last gap matters, and keeping each one would cost a swap for each.
+Offset end_of_last_deleted_gap(const SegmentList& list, Offset log_start) {
+  Offset end = kNoOffset;
+  for (std::size_t i = 1; i < list.segments.size(); ++i) {
+    const Offset base = list.segments[i]->base_offset();
+    if (base > log_start) break;
+    if (base > list.segments[i - 1]->next_offset()) end = base;
+  }
+  return end;
+}
+
 }  // namespace
 
 Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogWriter& writer,
@@ -209,9 +223,9 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
   task.files = env_.files;
   task.directory = metadata_.directory();
   task.list = segments_.view().segments();
-  task.log_start = segments_.local_start().offset;
   task.first_dirty = run.range.first_dirty;
   task.end = run.range.end;
+  task.boundary = end_of_last_deleted_gap(*task.list, segments_.local_start().offset);
   if (run.drops_undecodable) {
     task.first_dirty = task.end;  // no key is mapped
     task.is_unwanted = [name = metadata_.name()](const RecordView& record) {
