@@ -103,7 +103,6 @@ void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& a
 
 void ProducerRecovery::forget() {
   replay_.forget();
-  replay_.set_live_base(std::max(replay_.live_base(), plan_.deleted_below));
   lacks_batches_ = true;
 }
 

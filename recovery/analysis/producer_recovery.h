@@ -66,7 +66,6 @@ class ProducerRecovery {
   /// Appends the transactions that the batch aborts to `aborted`.
   void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted);
   std::optional<Offset> first_unstable() const { return replay_.state().txns().first_unstable(0); }
-  /// Discards the state, and counts the segments below the plan's `deleted_below` as deleted.
   void forget();
   /// Sets the plan's producers and snapshots. REQUIRES: its log start and end are final.
   Status finish();

@@ -13,8 +13,7 @@
 // The last two rows are safe because the cleaner keeps a marker as long as it finds a batch of its
 // transaction. A batch without a marker is therefore undecided, and always stays in a transaction.
 // For the same reason, a batch below the log start offset counts until its segment is deleted: the
-// cleaner still sees it, and so does every check of the transaction index. A segment that a crash
-// has brought back without the next one still counts as deleted, because its markers are missing.
+// cleaner still sees it, and so does every check of the transaction index.
 #include "recovery/analysis/rebuilt_transactions.h"
 
 #include <unordered_set>

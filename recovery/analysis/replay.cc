@@ -49,7 +49,6 @@ Replay::Replay(const ReplayOptions& options) : options_(options), state_(options
 
 void Replay::forget() {
   state_.clear();
-  live_.clear();
 }
 
 /// Updates only the saved producers. Without expiry the table holds every producer ever seen, so

@@ -48,7 +48,8 @@ class Replay {
   /// the sidecar, has all cached batches and replaces the replayed state.
   /// REQUIRES: check_producers(saved, offset) is ok.
   void adopt(const ProducerList& saved, Offset offset, bool complete);
-  /// Discards the replayed state.
+  /// Discards the replayed state. The batches so far still count for a transaction that a later
+  /// snapshot shows as open, because they are still in their segments.
   void forget();
   /// The segments below this base offset are deleted, or will be once the log restarts empty.
   void set_live_base(Offset base) { live_base_ = base; }

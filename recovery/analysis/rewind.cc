@@ -103,7 +103,6 @@ class Rewinder {
   using Scan = Result<bool> (Rewinder::*)(const SidecarSegment&);
 
   void begin_replay(TimestampMs now_ms, bool skips_segments);
-  bool follows_deleted_gap(std::size_t i) const;
   Result<bool> replay_from_checkpoint();
   Result<bool> replay_from_snapshot(Scan scan);
   Result<bool> scan_headers(const SidecarSegment& segment);
@@ -152,17 +151,8 @@ Result<RewoundLog> Rewinder::run() {
 
 void Rewinder::begin_replay(TimestampMs now_ms, bool skips_segments) {
   replay_.emplace(ReplayOptions{options_.producers, now_ms, offset_, skips_segments});
-  std::size_t first_live = segments_.size() - 1;
-  while (first_live > 0 && !follows_deleted_gap(first_live))
-    --first_live;
-  replay_->set_live_base(segments_[first_live].base_offset);
+  replay_->set_live_base(segments_.front().base_offset);
   exact_from_ = INT64_MAX;
-}
-
-/// Whether a crash may have brought earlier segments back, without the markers that followed them.
-bool Rewinder::follows_deleted_gap(std::size_t i) const {
-  const Offset base = segments_[i].base_offset;
-  return base <= source_.state.log_start && base > end_offset_of(segments_[i - 1]);
 }
 
 /// Possible only in the active segment, whose index entries below the checkpoint are in memory.
@@ -197,7 +187,9 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
   begin_replay(options_.now_ms, first > 0);
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
-    if (i > first && follows_deleted_gap(i)) replay_->forget();
+    // A crash brought deleted segments back, without the markers that followed them.
+    if (i > first && base > end_offset_of(segments_[i - 1]) && base <= source_.state.log_start)
+      replay_->forget();
     build_.emplace(base, index_options());
     aborted_.clear();
     if (base == offset_) break;

@@ -43,7 +43,7 @@ TEST(CompactedHistory, ReplaysProducersWithoutTheBatchesThatCompactionRemoved) {
   EXPECT_EQ(replay.find(7)->data_offset, 0);
 }
 
-/// Has an open transaction at the offsets 1 to 4, each at the end of a segment. The log remembers
+/// Has an open transaction at the offsets 1 to 4, each in its own segment. The log remembers
 /// the producer's marker at offset 0, so forgetting a prefix does not explain its state.
 class SpreadTransaction : public ::testing::Test {
  protected:
@@ -56,6 +56,7 @@ class SpreadTransaction : public ::testing::Test {
 
   void SetUp() override {
     ASSERT_TRUE(world_.marker(0, 100, true).ok());
+    ASSERT_TRUE(world_.log().roll().ok());
     for (int batch = 0; batch < 4; ++batch) {
       ASSERT_TRUE(world_.data(0, 100).ok());
       ASSERT_TRUE(world_.log().roll().ok());

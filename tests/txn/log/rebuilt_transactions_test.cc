@@ -250,7 +250,11 @@ TEST_F(RebuiltTransactions, ATruncationDoesNotReopenOneFromASegmentThatCameBack)
   expect_everywhere_after_truncation(6, {});
 }
 
-TEST_F(RebuiltTransactions, OneFromASegmentThatCameBackStaysOpenInALogThatWasNeverCompacted) {
+class TransactionBeforeAGap : public RebuiltTransactions,
+                              public ::testing::WithParamInterface<bool> {};
+
+TEST_P(TransactionBeforeAGap, StaysOpenWhileItsBatchIsInASegment) {
+  options_.cleanup_compact = GetParam();
   start();
   put_in_transaction();
   roll();
@@ -258,8 +262,12 @@ TEST_F(RebuiltTransactions, OneFromASegmentThatCameBackStaysOpenInALogThatWasNev
   crash_while_deleting(2, {0});
   remove_files("sidecar");
   start();
-  expect_everywhere_after_truncation(3, {0});
+  ASSERT_EQ(open_transactions(), Firsts{0});
+  abort();
+  expect_everywhere_after_truncation(4, {0});
 }
+
+INSTANTIATE_TEST_SUITE_P(Compacted, TransactionBeforeAGap, ::testing::Bool());
 
 TEST_F(RebuiltTransactions, OneWithoutRecordsHasEndedInACompactedLog) {
   start_compacted();

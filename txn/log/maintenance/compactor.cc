@@ -38,10 +38,11 @@ Status check_compaction_options(const TopicPartition& name, const CompactionOpti
 }
 
 /// A crash during a deletion can bring a segment back without the next one, which had the markers
-/// of its transactions. Recovery therefore ignores the transactions before any gap between two
-/// segments below the log start. If compaction moved the gap inside a segment, they would stay open
-/// permanently. Only the last gap matters, and keeping each one would cost a swap for each.
-Offset end_of_last_deleted_gap(const SegmentList& list, Offset log_start) {
+/// of its transactions. So at any offset gap between two segments that ends at or below the log
+/// start offset, recovery discards its state and continues from the snapshots. If compaction moved
+/// that gap inside a segment, the transactions could stay open permanently. Only the last such gap
+/// matters, and keeping all would cost one segment swap per gap.
+Offset end_of_last_gap_below(const SegmentList& list, Offset log_start) {
   Offset end = kNoOffset;
   for (std::size_t i = 1; i < list.segments.size(); ++i) {
     const Offset base = list.segments[i]->base_offset();
@@ -225,7 +226,7 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
   task.list = segments_.view().segments();
   task.first_dirty = run.range.first_dirty;
   task.end = run.range.end;
-  task.boundary = end_of_last_deleted_gap(*task.list, segments_.local_start().offset);
+  task.boundary = end_of_last_gap_below(*task.list, segments_.local_start().offset);
   if (run.drops_undecodable) {
     task.first_dirty = task.end;  // no key is mapped
     task.is_unwanted = [name = metadata_.name()](const RecordView& record) {
