@@ -223,9 +223,10 @@ void ProducerRecovery::restore_from_renamed_sidecar(const Sidecar& renamed) {
   if (plan_.log_start <= first_base || renamed.active.offset < first_base ||
       plan_.is_state_snapshot(first_base))
     return;
-  restore_deleted_producers(
-      renamed.producers, first_base, plan_.log_end, [](ProducerId) { return true; },
-      replay_.state());
+  // The truncation may already have removed later segments, and with them a marker.
+  const auto keeps_markers = [&](ProducerId) { return renamed.active.offset <= plan_.log_end; };
+  restore_deleted_producers(renamed.producers, first_base, plan_.log_end, keeps_markers,
+                            replay_.state());
   // Their batches were not replayed, so only the sidecar can spare them.
   saved_offset_ = std::max(saved_offset_, first_base);
   for (const auto& [id, entry] : renamed.producers) {

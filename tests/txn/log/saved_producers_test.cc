@@ -255,6 +255,27 @@ TEST_F(SavedProducers, AnInterruptedTruncationDoesNotSpareThoseOfDeletedSegments
                                 });
 }
 
+TEST_F(SavedProducers, AnInterruptedTruncationDoesNotKeepTheEffectOfARemovedMarker) {
+  put_in_transaction();
+  roll();
+  put(3);
+  roll();
+  abort();
+  restart();
+  delete_below(2);
+  int without_marker = 0;
+  const auto check = [&](SimMachine& crashed) {
+    const std::shared_ptr<Log> log = open_on(crashed);
+    if (log->offsets().log_end != 4) return;
+    ++without_marker;
+    const LogState state = log->state().value();
+    for (const ProducerInfo& producer : state.producers)
+      EXPECT_EQ(producer.coordinator_epoch, kNoCoordinatorEpoch);
+  };
+  machine_.for_each_crash_state([this] { ASSERT_OK(log_->truncate_fully(0)); }, check);
+  EXPECT_GT(without_marker, 0);
+}
+
 TEST_F(SavedProducers, SuchATruncationKeepsThemInMemoryOnAFullDisk) {
   append_producer_and_wide_batch();
   delete_below(2);
