@@ -88,6 +88,26 @@ TEST_F(ReplayContent, RestoresAppendsThatFollowAFailedTruncation) {
   EXPECT_EQ(numbers_in(machine_.log()), numbers_below(end));
 }
 
+TEST_F(ReplayContent, RecordsNoLossForAStoredEntryThatFollowsACorruptBatch) {
+  append_records(machine_.log(), 1);
+  ASSERT_OK(machine_.store().close());
+  machine_.start();
+  append_records(machine_.log(), 2);
+  ASSERT_OK(machine_.log().flush());
+  const Bytes intact = read(segment_);
+  Bytes corrupt = intact;
+  corrupt[batch_field::kCrc.offset] ^= std::byte{1};
+
+  replay_over(corrupt);
+
+  EXPECT_FALSE(has_loss());
+  EXPECT_EQ(machine_.store().open_log({"t", 0}).error().code, ErrorCode::kDamaged);
+  machine_.kill();
+  ASSERT_OK(machine_.disk().write_file(segment_, intact));
+  machine_.start();
+  EXPECT_EQ(numbers_in(machine_.log()), numbers_below(3));
+}
+
 TEST_F(ReplayContent, KeepsDifferentBatchesAndRecordsTheEntriesAsLost) {
   append_records(machine_.log(), 3);
 
