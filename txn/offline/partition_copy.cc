@@ -176,7 +176,7 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   Status copied = copy_listed_partitions(io, listing, destination, cached, result);
   // The copy of a crashed store has the journal's records, but not its guard.
   if (copied.ok() && !is_data_dir_in_use(files, listing.data_dir) &&
-      needs_transaction_guard(source_files, {listing.data_dir}))
+      needs_transaction_guard(source_files, {listing.data_dir}, GuardFor::kCopy))
     copied = create_transaction_guard(destination.files(), absolute);
   if (copied.ok()) copied = destination.finish(result.missing);
   if (copied.ok()) return result;

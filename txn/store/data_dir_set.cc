@@ -98,8 +98,8 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
   // Other stores leave the transactions to their coordinator, and must not restart more slowly.
-  const bool guards =
-      options_.maintenance && needs_transaction_guard(io_.files(), paths_of(data_dirs_));
+  const bool guards = options_.maintenance &&
+                      needs_transaction_guard(io_.files(), paths_of(data_dirs_), GuardFor::kReplay);
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     // `prepare` syncs the directory before the replay, which removes the journal's guard.
     Status prepared = guards ? guard_transactions(io_.files(), *data_dir, notes_) : Status{};

@@ -2,7 +2,9 @@
 #include "txn/store/transaction_guard.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
+#include <set>
 
 #include "oncelog/inspect.h"
 #include "oncelog/internal_partitions.h"
@@ -11,6 +13,7 @@
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/transaction_guard_name.h"
 #include "txn/datadir/catalog_file.h"
+#include "txn/records/txn_log_records.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog {
@@ -75,9 +78,37 @@ std::string transaction_guard_path(const std::string& data_dir) {
   return data_dir + '/' + std::string(kTransactionGuard);
 }
 
+Status sync_segments(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  for (const DirEntry& entry : entries) {
+    if (!entry.name.ends_with(".log")) continue;
+    ONCELOG_TRY_ASSIGN(const auto file, files.open(directory + '/' + entry.name, OpenMode::kRead));
+    ONCELOG_TRY(file->sync());
+  }
+  return files.sync_directory(directory);
+}
+
+/// A killed process can leave records that neither a segment nor the journal has on the device.
+Status sync_transaction_log(FileSystem& files, const std::vector<std::string>& data_dirs,
+                            const TransactionLogContents& stored) {
+  std::set<std::int32_t> partitions;
+  for (const TransactionLogEntry& entry : stored.entries)
+    if (!entry.interrupted.empty()) partitions.insert(entry.log_partition);
+  for (const std::string& data_dir : data_dirs) {
+    for (const std::int32_t partition : partitions) {
+      const std::string name =
+          to_string(TopicPartition{std::string(kTransactionLogTopic), partition});
+      if (may_have_entry(files, data_dir, name))
+        ONCELOG_TRY(sync_segments(files, data_dir + '/' + name));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
-bool needs_transaction_guard(FileSystem& files, const std::vector<std::string>& data_dirs) {
+bool needs_transaction_guard(FileSystem& files, const std::vector<std::string>& data_dirs,
+                             GuardFor target) {
   const auto any = [&](auto test, std::string_view name) {
     return std::ranges::any_of(
         data_dirs, [&](const std::string& data_dir) { return test(files, data_dir, name); });
@@ -96,7 +127,8 @@ bool needs_transaction_guard(FileSystem& files, const std::vector<std::string>& 
   // A store with a catalog may have further data directories, and the transaction in one of those.
   if (has_interrupted_epochs(*stored) && any(may_have_entry, kCatalogFile)) return true;
   const auto parts = find_interrupted_parts(cached, data_dirs, *stored);
-  return !parts.ok() || !parts->empty();
+  if (!parts.ok() || !parts->empty()) return true;
+  return target == GuardFor::kReplay && !sync_transaction_log(files, data_dirs, *stored).ok();
 }
 
 Status create_transaction_guard(FileSystem& files, const std::string& data_dir) {

@@ -5,6 +5,7 @@
 // THREADS  any thread outside a callback. Calls block.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -16,9 +17,13 @@ namespace oncelog {
 class Store;
 class StoreCore;
 
+enum class GuardFor : std::uint8_t { kReplay, kCopy };
+
 /// Whether one of the data directories has the guard, or needs it when their journals are replayed.
-/// It also does if that cannot be ruled out. Modifies nothing.
-bool needs_transaction_guard(FileSystem& files, const std::vector<std::string>& data_dirs);
+/// It also does if that cannot be ruled out. Modifies nothing. For a replay in place, it syncs the
+/// records of __transaction_state that make the guard unnecessary.
+bool needs_transaction_guard(FileSystem& files, const std::vector<std::string>& data_dirs,
+                             GuardFor target);
 /// Succeeds if it exists. The caller syncs the data directory.
 Status create_transaction_guard(FileSystem& files, const std::string& data_dir);
 

@@ -116,6 +116,52 @@ TEST_F(TransactionGuard, IsDurableBeforeTheJournalsGuardIsRemoved) {
   EXPECT_TRUE(crashed_->paths_with("oncelog.journal").empty());
 }
 
+// A failed journal stays for the sake of a failed log, but its replay syncs no later record.
+TEST_F(TransactionGuard, IsNotOmittedForADecisionThatAPowerLossCanUndo) {
+  start_job({"/a"}, {.transactional_id = "job"});
+  ASSERT_OK(producer_->commit());
+  producer_.reset();
+  ASSERT_OK(backend_.coordinator->close());
+  ASSERT_OK(backend_.store->close());
+  backend_ = {};
+  ASSERT_OK(machine_.start(data_dirs_));
+  backend_.store = machine_.shared_store();
+  const std::shared_ptr<Log> other = backend_.store->open_log({"t", 2}).value();
+  const auto append = [&other] {
+    RecordBatchBuilder builder;
+    builder.add({.timestamp_ms = 1, .value = "v"});
+    return other->append(std::move(builder).finish());
+  };
+  ASSERT_OK(append());
+  for (const char* const file : {"oncelog.journal", "*/t-2/*.log"})
+    ASSERT_OK(machine_.faults().add({.on = FaultPoint::kWrite, .file = file, .times = -1}));
+  ASSERT_FALSE(append().ok());
+  ASSERT_OK(backend_.store->open_log({"t", 1}));
+  backend_.coordinator = TransactionCoordinator::open(backend_.store).value();
+  producer_ = Producer::open(backend_, {.transactional_id = "job"}).value();
+  const auto write = [&] {
+    ASSERT_OK(producer_->begin());
+    ASSERT_OK(producer_->send({"t", 1}, {.value = std::string(270'000, 'v')}));
+    ASSERT_OK(producer_->abort());
+  };
+  int unguarded = 0;
+
+  machine_.for_each_crash_state(write, [&](SimMachine& state) {
+    state.options().reserve_bytes = 0;
+    state.options().maintenance = true;
+    ASSERT_FALSE(state.paths_with("run_oncelog_recover_first").empty());
+    ASSERT_OK(state.start(data_dirs_));
+    ASSERT_OK(state.store().open_log({"t", 1}).value()->flush());
+    ASSERT_OK(state.store().close());
+    state.lose_power();
+    if (!state.paths_with("run_oncelog_recover_first").empty()) return;
+    ++unguarded;
+    EXPECT_FALSE(has_unlisted_transaction(state));
+  });
+
+  EXPECT_GT(unguarded, 0);
+}
+
 TEST_F(TransactionGuard, IsRemovedOnlyAfterARecoveryOfAllDataDirectories) {
   ASSERT_NO_FATAL_FAILURE(interrupt_job({"/a", "/b"}));
   recover({"/b"});
