@@ -6,10 +6,9 @@
 // One flipped bit would make the log look recreated, and its acknowledged records would be dropped
 // without a trace. So `identify` also uses the batches as evidence.
 //
-// An entry is written only if the segment has the entry's preceding batch, has no other valid batch
-// in its range, and is not already complete without it. Under `kSameId` the preceding batch may be
-// corrupt if the segment already has the entry's bytes, because such an entry is not lost. The rest
-// depends on what the segment holds in the entry's range:
+// Under every `Identity`, an entry is written only if the segment has the entry's preceding batch,
+// has no other valid batch in its range, and is not already complete without it. The rest depends
+// on what the segment holds in that range:
 //
 //   Identity    Evidence                             Same bytes  Part of them,  Invalid bytes
 //                                                                or nothing
@@ -334,8 +333,7 @@ Result<JournalTarget::Applicable> JournalTarget::count_applicable(
                     kFirstReadBytes);
   }
   ONCELOG_TRY_ASSIGN(const bool continues, continues_segment(first, *file));
-  if (!continues && identity_ != Identity::kSameId) return count;
-  if (!continues) run = run.first(1);
+  if (!continues) return count;
   bool is_on_device = uncached_from_ && *uncached_from_ <= first.position;
   const std::int64_t end = std::clamp(stat.size, first.position, end_position_of(run.back()));
   std::vector<std::byte> buffer(static_cast<std::size_t>(end - first.position));
@@ -348,7 +346,6 @@ Result<JournalTarget::Applicable> JournalTarget::count_applicable(
     const auto stored = rest.first(std::min(rest.size(), entry.batches.size()));
     rest = rest.subspan(stored.size());
     ONCELOG_TRY_ASSIGN(const EntryFit fit, fit_of(entry, stored, *file));
-    if (!continues && fit != EntryFit::kEqual) break;
     ONCELOG_TRY_ASSIGN(const bool is_past_end, is_past_sealed_end(entry, stat.size));
     if (fit == EntryFit::kOtherBatch || is_past_end) {
       has_diverged_ = true;

@@ -120,9 +120,9 @@ void undo_unpredictable_faults(Node& node) {
 void accept_journal_losses(Node& node) {
   if (node.swarm.commit != CommitStrategy::kSharedJournal) return;
   for (std::size_t log = 0; log < node.swarm.all_logs(); ++log) {
+    // A fault that was only in the page cache is gone after a power loss, but its effect is not.
+    if (std::ranges::none_of(node.known.files[log].faults, &FileFault::is_in_segment)) continue;
     for (const std::string& directory : directories_of(node, log)) {
-      if (std::ranges::none_of(faults_in(node, log, directory), &FileFault::is_in_segment))
-        continue;
       const auto losses =
           accept_recorded_losses(node.machine.operator_process()->files(), directory);
       for (const RecordedLoss& loss : losses.value())
