@@ -70,8 +70,8 @@ Result<std::shared_ptr<Store>> open_and_watch_losses(Node& node, const StoreOpti
   node.interference = [&](const SimOperation& operation) {
     if (interference) interference(operation);
     const std::string name = operation.path.substr(operation.path.rfind('/') + 1);
-    if (changes_disk(operation.kind) && (parse_journal_loss(name) || parse_loss_file_name(name)))
-      loss = operation.path;
+    const bool writes = changes_disk(operation.kind) && operation.kind != SimOperationKind::kUnlink;
+    if (writes && (parse_journal_loss(name) || parse_loss_file_name(name))) loss = operation.path;
   };
   auto store = Store::open(options);
   node.interference = interference;
