@@ -104,8 +104,11 @@ void Replay::note_live(const BatchHeader& header) {
     live_.erase(header.producer_id);
   } else if (!header.is_control()) {
     LiveBatches& live = live_[header.producer_id];
-    const Offset first = live.first_from(producer->txn_first_offset());
-    live = {first == kNoOffset ? header.base_offset : first, header.base_offset};
+    // After `forget`, this batch seems to begin a transaction that a later snapshot may extend.
+    const Offset txn_first = producer->txn_first_offset();
+    const bool may_continue = live.last >= txn_first || header.base_offset == txn_first;
+    if (live.first == kNoOffset || !may_continue) live.first = header.base_offset;
+    live.last = header.base_offset;
   }
 }
 

@@ -69,7 +69,7 @@ class Replay {
   const std::vector<std::string>& notes() const { return notes_; }
 
  private:
-  /// Base offsets of the batches of a producer's latest transaction.
+  /// Base offsets of a producer's batches since its last marker.
   struct LiveBatches {
     Offset first = kNoOffset;
     Offset last = kNoOffset;

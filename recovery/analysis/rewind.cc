@@ -187,7 +187,7 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
   begin_replay(options_.now_ms, first > 0);
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
-    // A crash brought deleted segments back, without the markers that followed them.
+    // A crash may have brought deleted segments back, without the markers that followed them.
     if (i > first && base > end_offset_of(segments_[i - 1]) && base <= source_.state.log_start)
       replay_->forget();
     build_.emplace(base, index_options());

@@ -116,7 +116,7 @@ TEST_F(TransactionGuard, IsDurableBeforeTheJournalsGuardIsRemoved) {
   EXPECT_TRUE(crashed_->paths_with("oncelog.journal").empty());
 }
 
-// A failed journal stays for the sake of a failed log, but its replay syncs no later record.
+// A failed journal is kept for a failed log, but its replay syncs no later record.
 TEST_F(TransactionGuard, IsNotOmittedForADecisionThatAPowerLossCanUndo) {
   start_job({"/a"}, {.transactional_id = "job"});
   ASSERT_OK(producer_->commit());

@@ -267,6 +267,22 @@ TEST_P(TransactionBeforeAGap, StaysOpenWhileItsBatchIsInASegment) {
   expect_everywhere_after_truncation(4, {0});
 }
 
+TEST_P(TransactionBeforeAGap, KeepsItsFirstBatchIfOnlyALaterSnapshotShowsIt) {
+  options_.cleanup_compact = GetParam();
+  start();
+  put_in_transaction();
+  roll();
+  put_segments(1);
+  put_in_transaction(1);
+  put_in_transaction(2);
+  roll();
+  crash_while_deleting(2, {0});
+  remove_files("sidecar");
+  remove_files(file_name(FileKind::kSnapshot, 2));
+  start();
+  EXPECT_EQ(open_transactions(), Firsts{0});
+}
+
 INSTANTIATE_TEST_SUITE_P(Compacted, TransactionBeforeAGap, ::testing::Bool());
 
 TEST_F(RebuiltTransactions, OneWithoutRecordsHasEndedInACompactedLog) {
