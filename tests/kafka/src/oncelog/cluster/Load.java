@@ -46,6 +46,9 @@ final class Load implements AutoCloseable {
 
   Load(Cluster cluster, Random random) throws Exception {
     this(cluster.box(), withTopic(cluster), random);
+    // A failover has the same effect as a late start (see withTopic) until each partition knows the
+    // idempotent producer. A Java leader would then refuse its first batch forever.
+    Wait.until("the first burst", () -> bursts.get() > 0);
   }
 
   /**
