@@ -1,5 +1,6 @@
 // What retention needs before it deletes records of a tiered log.
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -51,6 +52,31 @@ TEST_F(TieredRetention, KeepsTheSegmentsDuringAnOutageAndReportsItOnce) {
 
   set_fault(BucketFault::kNone);
   EXPECT_EQ(node_.log->apply_retention().value(), 2U);
+}
+
+TEST(TieredRetentionByAge, KeepsANewRecordWithoutAPastTimestampWhileOnlyTheJournalHasIt) {
+  constexpr std::int64_t kRetentionMs = 3'600'000;
+  for (const TimestampMs timestamp : {kNoTimestamp, SimClock::kStartMs + 2 * kRetentionMs + 5000}) {
+    LogOptions options = tiered_options();
+    options.retention_ms = kRetentionMs;
+    options.segment_bytes = 100;  // one batch
+    TieredNode node(std::make_shared<SimBucket>(), options);
+    node.machine.options().commit = CommitStrategy::kSharedJournal;
+    node.machine.options().background = true;
+    node.machine.options().retention_interval_ms = 100;
+    ASSERT_OK(node.reopen());
+    ASSERT_OK(node.log->sync_remote());
+    SimClock& clock = node.machine.io().clock();
+    clock.advance_ms(2 * kRetentionMs);  // the empty segment's file ages
+    node.machine.run_until_idle();
+    node.append("new", timestamp);
+
+    clock.advance_ms(200);  // retention is due when the next append rolls
+    node.append("rolls", timestamp);
+
+    node.machine.run_until_idle();
+    EXPECT_EQ(read_values(*node.log, 0), (Values{"0:new", "1:rolls"})) << timestamp;
+  }
 }
 
 TEST_F(TieredRetention, KeepsTheSegmentsIfTheManifestIsLost) {

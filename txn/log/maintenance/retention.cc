@@ -129,6 +129,8 @@ bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) c
     // No timestamp, or one in the future: use the file's modification time, so that the segment
     // still expires.
     env_.shard->metrics().count_untimed_segment();
+    // Batches that are only in the journal have not changed that time yet.
+    if (segment.unwritten_tail() != nullptr) return false;
     const Result<FileStat> stat = env_.files->stat(segment.path(".log"));
     if (!stat.ok()) return false;
     newest = stat->modified_ms;
