@@ -226,6 +226,7 @@ void FileNode::lose_unsynced(std::uint64_t sequence) {
 
 void FileNode::replace(std::span<const std::byte> bytes, std::int64_t modified_ms) {
   live_ = {};
+  live_.modified_ms = modified_ms;  // also without any bytes
   pending_.clear();
   write(0, bytes, {kNoSequence, modified_ms}, kNoPageLimit);
   pending_.clear();

@@ -13,6 +13,16 @@
 namespace oncelog {
 namespace {
 
+TEST(SimDisk, KeepsTheModificationTimeOfAFileThatItEmpties) {
+  SimMachine m;
+  const auto file = open(*m.io, "f");
+  write(*file, 0, "abc");
+
+  ASSERT_TRUE(m.disk->write_file("f", {}).ok());
+
+  EXPECT_EQ(file->stat().value().modified_ms, SimClock::kStartMs);
+}
+
 TEST(SimIo, NumbersEveryOperationAndShowsItBeforeItTakesEffect) {
   SimMachine m;
   std::vector<std::string> seen;
