@@ -110,6 +110,13 @@ Status AppendCheck::check_verified(const BatchHeader& header) const {
       verification->second.guard == context_.guard) {
     return {};
   }
+  // The transaction may have been open here when the batch was verified, so that it needed no
+  // guard.
+  if (state_.dropped_txns_.contains(header.producer_id)) {
+    return producer_error(ErrorCode::kBusy, header,
+                          "a failed write has dropped the first batch of its transaction; verify "
+                          "the transaction again, and retry from that batch");
+  }
   return producer_error(ErrorCode::kInvalidTxnState, header,
                         "transaction not verified with the coordinator (missing or stale guard)");
 }

@@ -45,10 +45,11 @@ std::optional<ProducerEntry> ProducerState::find(ProducerId producer_id) const {
 }
 
 void ProducerState::consume_guards(std::span<const ProducerInput> batches) {
-  if (verifications_.empty()) return;
+  if (verifications_.empty() && dropped_txns_.empty()) return;
   for (const ProducerInput& batch : batches) {
     const BatchHeader& header = batch.header;
     if (!header.has_producer() || !header.is_transactional()) continue;
+    dropped_txns_.erase(header.producer_id);
     const auto pending = verifications_.find(header.producer_id);
     if (pending == verifications_.end()) continue;
     // In version 2, a marker has the epoch of the next transaction, and so does not end it. A new
@@ -56,6 +57,18 @@ void ProducerState::consume_guards(std::span<const ProducerInput> batches) {
     const bool is_for_previous = header.is_control() && pending->second.transaction_version >= 2 &&
                                  header.producer_epoch == pending->second.epoch;
     if (!is_for_previous) verifications_.erase(pending);
+  }
+}
+
+void ProducerState::note_dropped_transactions(const ProducerState& before) {
+  const auto is_open = [](const ProducerState& state, ProducerId id) {
+    const KnownProducer* const producer = state.producers_.find(id);
+    return producer != nullptr && producer->has_open_txn();
+  };
+  dropped_txns_ = before.dropped_txns_;
+  for (const OngoingTxn& txn : before.txns().open()) {
+    if (is_open(before, txn.producer_id) && !is_open(*this, txn.producer_id))
+      dropped_txns_.insert(txn.producer_id);
   }
 }
 
@@ -243,6 +256,7 @@ void ProducerState::replace_batches(ProducerId producer_id, const ProducerEntry&
 void ProducerState::clear() {
   producers_.clear();
   verifications_.clear();
+  dropped_txns_.clear();
   txns_.clear();
   recent_batches_ = {};
   map_end_ = 0;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -139,6 +140,9 @@ class ProducerState {
   void consume_guards(std::span<const ProducerInput> batches);
   /// Keeps unused guards across a reload of the log, so that producers are unaffected by it.
   void inherit_guards(const ProducerState& before) { verifications_ = before.verifications_; }
+  /// For a reload after a failed write: notes the open transactions of `before` that have lost all
+  /// their batches. An append that was verified meanwhile has no guard, and is told to retry.
+  void note_dropped_transactions(const ProducerState& before);
   /// The result of `apply`: the .txnindex entries to write, in order, one per aborted transaction.
   struct Applied {
     struct Aborted {
@@ -214,6 +218,7 @@ class ProducerState {
   ProducerStateOptions options_;
   ProducerTable producers_;
   std::unordered_map<ProducerId, Verification> verifications_;
+  std::set<ProducerId> dropped_txns_;  // until the next transactional batch or marker
   OngoingTxns txns_;
   std::uint64_t evicted_count_ = 0;
   std::size_t next_evict_bucket_ = 0;

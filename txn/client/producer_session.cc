@@ -19,6 +19,8 @@ constexpr std::array kReopenErrors{ErrorCode::kNotOpen, ErrorCode::kIo, ErrorCod
 constexpr std::array kAbortedErrors{ErrorCode::kProducerFenced, ErrorCode::kInvalidProducerEpoch,
                                     ErrorCode::kInvalidProducerIdMapping,
                                     ErrorCode::kInvalidTxnState};
+/// What a log returns if it lacks the transaction's previous batch, or all its batches.
+constexpr std::array kLostBatchErrors{ErrorCode::kOutOfOrderSequence, ErrorCode::kBusy};
 
 /// The coordinator reports a full disk with the same code as a full queue.
 bool is_due_to_full_disk(const Error& error, const StoreCore& store) {
@@ -37,7 +39,7 @@ Result<OffsetStore*> ProducerSession::offsets() const {
 
 bool ProducerSession::may_retry(const Error& error) const {
   // A log dropped its unsynced batches and verification state. The next attempt restores both.
-  if (count_recoveries_() != recoveries_before_attempt_) return true;
+  if (was_reloaded()) return true;
   const auto is_one_of = [&](const auto& codes) {
     return std::ranges::find(codes, error.code) != codes.end();
   };
@@ -83,13 +85,30 @@ Result<Backend> ProducerSession::reopen(const Error& why) {
   }
 }
 
+/// After a failed write, it can be the producer's own append or sync that reloads the log, which
+/// then refuses it because its earlier batches are gone. Only then is it known which ones to send
+/// again. That needs no pause, so it does not depend on the delivery timeout.
+Status ProducerSession::attempt_and_resend(const Attempt& attempt) {
+  for (bool is_repeated = false;; is_repeated = true) {
+    recoveries_before_attempt_ = count_recoveries_();
+    Status status = attempt();
+    if (status.ok() || std::ranges::count(kLostBatchErrors, status.error().code) == 0 ||
+        !was_reloaded())
+      return status;
+    if (is_repeated) {
+      return make_error(ErrorCode::kIo,
+                        "a log dropped the producer's unsynced records after a failed write")
+          .at(status.error().path);
+    }
+  }
+}
+
 Status ProducerSession::with_retries(const Attempt& attempt) {
   retry_cause_.reset();
   bool has_warned = false;
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
-    recoveries_before_attempt_ = count_recoveries_();
-    Status status = attempt();
+    Status status = attempt_and_resend(attempt);
     if (status.ok()) return status;
     if (!may_retry(status.error())) return with_causes(std::move(status).error());
     if (paused_ms >= options_.delivery_timeout_ms) {

@@ -71,6 +71,9 @@ class ProducerSession {
   Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
 
  private:
+  /// Whether one of the producer's logs has been reloaded during the current attempt.
+  bool was_reloaded() const { return count_recoveries_() != recoveries_before_attempt_; }
+  Status attempt_and_resend(const Attempt& attempt);
   Result<Backend> reopen(const Error& why);
 
   Backend backend_;

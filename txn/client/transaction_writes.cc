@@ -186,16 +186,7 @@ void TransactionWrites::on_offsets_stored(const std::string& group,
     unsynced_offsets_.push_back({group, offsets, log, commit});
 }
 
-/// After a failed write, it can be the sync itself that reloads a log. Only then is it known which
-/// batches to resend.
 Status TransactionWrites::sync() {
-  const std::uint64_t recoveries = count_recoveries();
-  const Status synced = resend_and_sync();
-  const bool has_lost = !synced.ok() && synced.error().code == ErrorCode::kOutOfOrderSequence;
-  return has_lost && count_recoveries() != recoveries ? resend_and_sync() : synced;
-}
-
-Status TransactionWrites::resend_and_sync() {
   for (const auto& [name, partition] : partitions_)
     ONCELOG_TRY(resend_lost(name, partition));
   ONCELOG_TRY(sync_offsets());

@@ -86,7 +86,6 @@ class TransactionWrites {
   Status resend_lost(const TopicPartition& name, const Partition& partition) const;
   Status commit_offsets(const std::string& group, const std::vector<GroupOffset>& offsets,
                         AppendSync sync);
-  Status resend_and_sync();
   Status sync_offsets();
   void start_syncs(const Done& done) const;
   bool has_batches(const LogCore& log) const;

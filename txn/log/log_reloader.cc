@@ -408,6 +408,7 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
   } else {
     loaded->producers.inherit_expiry(
         [this](ProducerId id) { return writer_.producers().find(id); });
+    loaded->producers.note_dropped_transactions(writer_.producers());
   }
   const Status installed = install_(std::move(loaded).value());
   if (std::exchange(is_recovering_, false)) ++recoveries_;

@@ -23,6 +23,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   prepared_transaction_test.cc
   producer_lifetime_test.cc
   producer_test.cc
+  resent_batches_test.cc
   resent_offsets_test.cc
   producer_timeout_test.cc
   service_owner_test.cc

@@ -133,7 +133,8 @@ class Log {
   /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
   /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
   /// - kOffsetOutOfRange: the offset would overflow.
-  /// - kBusy: the append queue of the log or the store is full.
+  /// - kBusy: the append queue of the log or the store is full. Or a failed write has dropped the
+  ///   transaction's first batch since this one was verified; verify again before the retry.
   /// - kRemoteUnavailable: see `RemoteState::needs_restart` and `awaits_bucket`.
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
   /// The blocking form, which also waits for room in the queue.
@@ -209,7 +210,7 @@ class Log {
   void set_high_watermark(Offset offset, std::function<void(Result<Offset>)> done);
   /// Starts a leader epoch at the log end. Later appends are stamped with it. Completes once
   /// earlier appends have succeeded or failed, so that `leader_epoch_start` is final. After an I/O
-  /// error, repeat the call.
+  /// error, repeat the call; the log may already lead in the new epoch, and upload its segments.
   ///
   /// Errors:
   /// - kInvalidArgument: `epoch` is negative.

@@ -63,8 +63,10 @@ struct ProducerOptions {
 /// Names a prepared transaction by its producer id and epoch. The default value names none.
 using PreparedToken = ProducerIdentity;
 
-/// Retriable errors are retried until `delivery_timeout_ms`. After a failed send inside a
-/// transaction, further sends and `commit` return that error until `abort`.
+/// Retriable errors are retried until `delivery_timeout_ms`. If a log drops unsynced records after
+/// a failed write, the first attempt to send them again does not wait, and is made whatever that
+/// timeout. After a failed send inside a transaction, further sends and `commit` return that error
+/// until `abort`.
 ///
 /// THREADS  one at a time. Calls block.
 ///
