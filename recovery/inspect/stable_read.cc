@@ -16,6 +16,7 @@ class FaultStreaks {
     for (const auto& place : faults)
       streaks_[place] = before[place] + 1;
   }
+  bool empty() const { return streaks_.empty(); }
   bool are_all_repeated() const {
     return std::ranges::all_of(streaks_, [](const auto& streak) { return streak.second > 1; });
   }
@@ -40,10 +41,13 @@ Status read_until_stable(FileSystem& files, const std::string& path, ReadGoal go
                          const ReadPass& pass) {
   constexpr int kPassesMax = 20;
   FaultStreaks streaks;
+  bool was_current = false;
   for (int attempt = 1; attempt <= kPassesMax; ++attempt) {
     ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
     ONCELOG_TRY_ASSIGN(const PartitionView view, PartitionView::open(files, partition));
     const Result<FaultPlaces> found = pass(partition, view);
+    // A pass that a truncation or a deletion has disturbed can find a fault in any place.
+    const bool follows_current_pass = std::exchange(was_current, false);
     if (found.ok()) {
       if (found->empty() && goal == ReadGoal::kFaults) return {};
       streaks.add_pass(*found);
@@ -54,9 +58,9 @@ Status read_until_stable(FileSystem& files, const std::string& path, ReadGoal go
       streaks.add_pass({{error.path, error.position, error.offset}});
     }
     if (streaks.is_any_lasting()) return found.status();
-    ONCELOG_TRY_ASSIGN(const bool is_current, view.has_only_grown(partition, attempt));
-    if (is_current && (streaks.are_all_repeated() || !had_writer(files, partition)))
-      return found.status();
+    ONCELOG_TRY_ASSIGN(was_current, view.has_only_grown(partition, attempt));
+    const bool is_settled = streaks.empty() || (follows_current_pass && streaks.are_all_repeated());
+    if (was_current && (is_settled || !had_writer(files, partition))) return found.status();
   }
   return make_error(ErrorCode::kBusy, "the log changed during each of " +
                                           std::to_string(kPassesMax) + " attempts to read it")

@@ -22,8 +22,9 @@ enum class ReadGoal : std::uint8_t {
 };
 
 /// Calls `pass` with a new view each time. On success, the result of the last call holds. While a
-/// writer runs, a fault counts only if consecutive passes find it in the same place.
-/// Errors: those of `find_partition` and `pass`; kBusy if the writer disturbed every pass.
+/// writer runs, a fault counts only if two consecutive passes, during which the log has only grown,
+/// find it in the same place. Errors: those of `find_partition` and `pass`; kBusy if the writer
+/// disturbed every pass.
 Status read_until_stable(FileSystem& files, const std::string& path, ReadGoal goal,
                          const ReadPass& pass);
 

@@ -218,6 +218,27 @@ TEST(SegmentWatchOfRollingLog, NoticesACompactionOfASegmentThatIsNewInTheListing
   EXPECT_ERROR(ErrorCode::kNotFound, confirm_listing_of_rolling_log(true));
 }
 
+TEST_P(RunningWriter, ALogThatIsRecreatedInOnePassAndGrowsInTheNextIsHealthy) {
+  WriterAndReader pair(GetParam(), "abc|");
+  ASSERT_OK(pair.machine.store().checkpoint());
+  int passes = 0;
+  pair.reader->on_operation([&](const SimOperation& operation) {
+    if (operation.kind != SimOperationKind::kOpen) return;
+    if (operation.path == "/a/.lock") ++passes;
+    const bool is_empty = pair.log->offsets().log_end == 0;
+    if (operation.path == "/a/t-0/oncelog.settings" && passes == 1 && !is_empty) {
+      ASSERT_OK(pair.machine.store().delete_log({"t", 0}));
+      pair.open();
+    }
+    if (operation.path == "/a/t-0/oncelog.sidecar" && passes == 2 && is_empty) {
+      pair.write("xyz|");
+      ASSERT_OK(pair.log->compact());  // saves the sidecar
+    }
+  });
+
+  EXPECT_EQ(inspected_keys(pair), "xyz");
+}
+
 TEST_P(RunningWriter, RollsDoNotStarveAnInspector) {
   WriterAndReader pair(GetParam(), "a|b");
   int rolls = 0;
