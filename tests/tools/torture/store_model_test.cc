@@ -7,6 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tools/torture/store/timeline.h"
+
 namespace oncelog::torture::store_level {
 namespace {
 
@@ -169,6 +171,19 @@ TEST_F(OvertakenSend, ReplacesTheOtherRecordOnlyAfterACompaction) {
 
   log_.allow_compaction(outcomes_);
   EXPECT_EQ(judge({first_, sent_at(2)}), "accepted");
+}
+
+TEST_F(OvertakenSend, ReplacesTheOtherRecordInAnUncommittedReadingUnlessItWasAborted) {
+  log_.acknowledge(3, 1, true);
+  log_.allow_compaction(outcomes_);
+  const auto judge_reading = [&](Outcome outcome) {
+    Timeline timeline;
+    timeline.add({{log_}, false}, {outcome});
+    return verdict_of(timeline.check({.records = {first_, {2, 5, 2}}}));
+  };
+
+  EXPECT_EQ(judge_reading(Outcome::kCommitted), "accepted");
+  EXPECT_EQ(judge_reading(Outcome::kNotCommitted), "acknowledged_lost");
 }
 
 TEST_F(OvertakenSend, DoesNotReplaceALaterRecord) {

@@ -11,6 +11,7 @@ set(sources
   corruption/segment_replacement.cc
   directory_steps.cc
   disk_steps.cc
+  feature_focus.cc
   file_faults.cc
   group_steps.cc
   history.cc

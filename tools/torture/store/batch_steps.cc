@@ -14,8 +14,10 @@ namespace oncelog::torture::store_level {
 namespace {
 
 /// Most are recent. Some are out of order, and some in the future.
-TimestampMs draw_timestamp(TimestampMs now_ms, sim::Random& random) {
-  if (random.percent(4)) return now_ms + draw_offset(0, 100'000, random);
+TimestampMs draw_timestamp(const World& world, sim::Random& random) {
+  const TimestampMs now_ms = world.now_ms();
+  if (random.percent(world.swarm.has_future_timestamps ? 40 : 4))
+    return now_ms + draw_offset(0, 100'000, random);
   return now_ms - draw_offset(0, random.percent(10) ? 30'000 : 20, random);
 }
 
@@ -38,7 +40,7 @@ BatchPtr submit_records(Node& node, std::size_t log, const RecordBatchOptions& o
     if (is_unique || random.percent(75)) record.value_bytes = 5 + random.below(35);
     const std::optional<std::string> value =
         record.value_bytes > 0 ? std::optional(value_of(record)) : std::nullopt;
-    builder.add({draw_timestamp(node.world.now_ms(), random), key_of(record), value});
+    builder.add({draw_timestamp(node.world, random), key_of(record), value});
   }
   const Log& handle = node.handle(log);
   BatchPtr batch = make_batch(std::move(builder).finish().bytes(), handle.offsets().log_end,
@@ -154,7 +156,9 @@ void append_batches(Node& node, std::size_t log, sim::Random& random) {
     if (node.is_disturbed()) return;  // a pending reload could change the log's end
     if (node.handle(log).leader_epoch() < 0 || random.percent(10)) change_leader(node, log);
   }
-  for (std::uint64_t left = 2 + random.below(7); left > 0 && node.can_append(log); --left)
+  const bool is_slow = node.swarm.has_future_timestamps && log == node.swarm.replicated_log();
+  for (std::uint64_t left = is_slow ? 1 : 2 + random.below(7); left > 0 && node.can_append(log);
+       --left)
     append_batch(node, log, random);
 }
 

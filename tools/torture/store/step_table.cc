@@ -146,6 +146,9 @@ constexpr auto kStepTable = std::to_array<StepRow>({
     {"progress", on_node<check_progress>, kAnyNode, kNoFaults, 20, 1, 0, 1},
     {"store_backup", on_node<back_up_running_store>, kHome, kIntact, 30, 4, 0, 0},
     {"delete_consumed", delete_consumed_input, kOwnLog, 0, 0, 0, 0, 0},
+    {"backup_in_deletion", back_up_in_deletion, kTieredLog, kIntact | kNoFaults, 0, 0, 0, 0},
+    {"overtake_send", on_node<overtake_send>, kCoordinator, kIntact | kOutermost, 0, 0, 0, 0},
+    {"failed_election", on_replica<fail_return_of_leader>, kReplica, kNoFaults, 0, 0, 0, 0},
 });
 
 const StepRow& find_step(std::string_view name) {

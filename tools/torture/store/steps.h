@@ -167,6 +167,8 @@ void arm_disk_fault(Node& node, std::string_view kind, bool is_frequent, sim::Ra
 
 // step_table.cc
 void enable_steps(StoreSwarm& swarm);
+/// Gives some seeds of the subsets kTiered and kMixed a theme.
+void draw_feature_focus(StoreSwarm& swarm);
 /// Performs a step as a part of another, if the table allows that.
 void perform_within(Node& node, const Step& step);
 /// Restarts what has stopped, elects a leader if there is none, and checks the bucket.
@@ -199,6 +201,9 @@ bool transactional_call(Node& node, std::string_view call, const Status& status)
 /// Opens the `Producer` and its table, and checks the table.
 void restore_table(Node& node, sim::Random& random);
 void run_transaction(Node& node, sim::Random& random);
+/// Appends to the first log while the `Producer` holds a record for it, and then compacts and
+/// reads.
+void overtake_send(Node& node, sim::Random& random);
 void end_transactions(Node& node, sim::Random& random);
 /// REQUIRES: the store has just opened these logs, and has no coordinator yet.
 void recover_transactions(Node& node, const std::vector<OpenOutcome>& opened);
@@ -273,6 +278,8 @@ void repair_offline(Node& node, std::size_t log, sim::Random& random);
 void replace_segments(Node& node, std::size_t log, sim::Random& random);
 
 // operators/bucket_operations.cc
+/// Backs up a log whose local retention has raised its start, but has not removed the segments.
+void back_up_in_deletion(Node& node, std::size_t log, sim::Random& random);
 void return_from_backup(Node& node, std::size_t log, sim::Random& random);
 /// Restores the log from the bucket on a new node, while the old one still runs.
 void replace_running_node(Node& node, std::size_t log, sim::Random& random);
@@ -301,6 +308,8 @@ void pass_hours(Node& node, sim::Random& random);
 bool is_in_sync(World& world, Node& replica);
 /// An election is unclean unless the replica is in sync. The old leader may not notice it.
 void elect(World& world, Node& replica, sim::Random& random);
+/// Elects `replica`, and then the previous leader, which fails to save its epoch and yet uploads.
+void fail_return_of_leader(World& world, Node& replica, sim::Random& random);
 void ensure_leader(World& world, sim::Random& random);
 
 // replicas/read_checks.cc

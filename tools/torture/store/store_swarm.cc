@@ -227,7 +227,7 @@ void fit_to_log(LogOptions& options, const StoreSwarm& swarm, std::size_t log,
     return;
   }
   if (log >= swarm.transactional_logs) options.retention_bytes = swarm.retention_bytes;
-  if (swarm.ages) options.retention_ms = 30 * kHourMs;
+  if (swarm.ages || swarm.has_future_timestamps) options.retention_ms = 30 * kHourMs;
   if (swarm.ages) options.segment_ms = 6 * kHourMs;
   if (!swarm.is_tiered(log)) return;
   options.cleanup_compact = false;
@@ -239,6 +239,7 @@ void fit_to_log(LogOptions& options, const StoreSwarm& swarm, std::size_t log,
   options.remote_storage_enable = random.percent(90);
   options.remote_delete_on_disable = !options.remote_storage_enable;
   draw_limits(options, random);
+  if (swarm.has_future_timestamps) options.retention_ms = 60'000;
 }
 
 }  // namespace
@@ -268,6 +269,7 @@ StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
   if (subset != Subset::kStore) draw_features(swarm, random);
   enable_steps(swarm);
   if (subset == Subset::kStore) draw_focus(swarm, random);
+  if (subset == Subset::kTiered || subset == Subset::kMixed) draw_feature_focus(swarm);
   // A quick disk, on which late tails are written in bursts, unless it is narrow.
   if (swarm.commit == CommitStrategy::kSharedJournal && !swarm.speed && random.percent(30))
     swarm.speed = SimSpeed{one_of<std::int64_t>(random, {2000, 2000, 40}), 50'000};
@@ -295,6 +297,7 @@ std::string describe(const StoreSwarm& swarm) {
               ? ", a disk with " + std::to_string(swarm.speed->megabytes_per_second) + " MB/s"
               : "") +
          (swarm.runs_job ? ", a table" : "") + (swarm.ages ? ", days" : "") +
+         (swarm.has_future_timestamps ? ", future timestamps" : "") +
          (swarm.is_member ? ", sole writer" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }

@@ -67,6 +67,8 @@ struct StoreSwarm {
   bool maintains = false;  ///< retention, compaction and uploads run in the background
   bool ages = false;       ///< the run lasts for days
   bool is_member = false;  ///< of a cluster: `verify_identity`, and `sole_writer` for its own logs
+  bool has_future_timestamps = false;       ///< in many batches, and a retention by age
+  std::uint64_t follow_percent = 60;        ///< of the appends and elections, a replica catches up
   std::int64_t retention_bytes = -1;        ///< of the own logs without a coordinator
   std::uint64_t crash_point_percent = 100;  ///< scales the odds of a crash state inside a step
 

@@ -36,6 +36,7 @@ bool Timeline::was_due(RecordId id, const Reading& reading) const {
 
 std::optional<Violation> Timeline::compare(Incarnation log, const Reading& reading) const {
   ObservedLog observed{.start = reading.start, .records = reading.records};
+  Outcomes outcomes = states_.back().outcomes;
   for (ModelRecord& record : log.records) {
     const bool is_plain = !record.is_transactional();
     if (!was_due(record.id, reading)) {
@@ -47,7 +48,10 @@ std::optional<Violation> Timeline::compare(Incarnation log, const Reading& readi
             ? std::ranges::find(observed.records, record.offset, &ObservedRecord::offset)
             : std::ranges::find(observed.records, record.id, &ObservedRecord::id);
     if (seen == observed.records.end()) continue;
-    seen->verdict = reading.last_stable ? BatchVerdict::kCommitted : BatchVerdict::kOpen;
+    // A reading of uncommitted records does not show their outcomes, so they come from the model.
+    const bool may_be_committed = record.outcome(outcomes) != Outcome::kNotCommitted;
+    seen->verdict =
+        reading.last_stable || may_be_committed ? BatchVerdict::kCommitted : BatchVerdict::kOpen;
     if (is_plain) seen->verdict = BatchVerdict::kNonTransactional;
   }
   for (const State& state : states_) {
@@ -57,7 +61,6 @@ std::optional<Violation> Timeline::compare(Incarnation log, const Reading& readi
   log.topic_id.reset();
   log.directory.clear();
   NameModel name{{std::move(log)}, false};
-  Outcomes outcomes = states_.back().outcomes;
   return reconcile(name, observed, outcomes);
 }
 

@@ -312,6 +312,19 @@ void run_transaction(Node& node, sim::Random& random) {
   if (random.percent(30)) init_client(node, number, random);  // syncs the completion record
 }
 
+void overtake_send(Node& node, sim::Random& random) {
+  Client& client = node.session.clients[0];
+  if (node.session.backend.coordinator == nullptr || !begin_transaction(node, 0, random)) return;
+  write_transaction(node, client, random);
+  if (node.can_use(0)) append_to(node, 0, random);
+  node.drain();
+  if (!node.is_running()) return;
+  end_transaction(node, client, random);
+  roll_log(node, 0, random);
+  if (node.can_use(0)) compact_log(node, 0, random);
+  if (node.can_use(0)) read_concurrently(node, random);
+}
+
 void end_transactions(Node& node, sim::Random& random) {
   const std::shared_ptr<TransactionCoordinator> coordinator = node.session.backend.coordinator;
   if (coordinator == nullptr) return;

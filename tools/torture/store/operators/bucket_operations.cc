@@ -136,11 +136,13 @@ std::set<Offset> batches_under(const SimDisk& disk, const std::string& part,
   return offsets;
 }
 
-/// The backup's records that the bucket has deleted since must be in a stray directory.
+/// The backup's local records that the bucket has deleted since must be in a stray directory. Local
+/// retention has deleted those below its local start, even if their segments were still copied.
 void check_set_aside(Node& node, std::size_t log, const Backup& backup, Offset bucket_start) {
   const std::string name = '/' + to_string(name_of_log(log));
   const SimDisk& disk = node.machine.disk();
-  const Offset start = History(backup.logs.at(log).candidates.back()).deletable_end();
+  const Offset start =
+      std::max(History(backup.logs.at(log).candidates.back()).deletable_end(), backup.local_start);
   const std::set<Offset> kept = batches_under(disk, name + '.', "-stray");
   for (const Offset offset : batches_under(disk, backup.path + '/', name)) {
     if (offset < start || offset >= bucket_start) continue;
@@ -166,6 +168,17 @@ void retire_fenced_log(Node& node, std::size_t log, sim::Random& random) {
 }
 
 }  // namespace
+
+void back_up_in_deletion(Node& node, std::size_t log, sim::Random& random) {
+  if (!settle_tiered_log(node, log, random)) return;
+  append_to(node, log, random);
+  node.drain();
+  roll_log(node, log, random);
+  node.machine.inject({.on = FaultPoint::kRename, .file = "*.log.deleted", .times = -1},
+                      FaultKind::kWriteError);
+  if (node.can_use(log)) upload_log(node, log, random);
+  if (settle_log(node, log, random)) back_up(node, log, random);
+}
 
 void return_from_backup(Node& node, std::size_t log, sim::Random& random) {
   const std::optional<Backup> backup = find_backup(node, log);

@@ -1,5 +1,6 @@
 // Clean elections, and unclean ones, in which the new leader continues the bucket's history.
 #include <algorithm>
+#include <cerrno>
 #include <string>
 #include <utility>
 
@@ -115,6 +116,13 @@ void elect_uncleanly(World& world, Node& replica, sim::Random& random) {
   replica.changed("sync_remote", replica.replicated()->sync_remote());
 }
 
+/// From now on, a clean election needs the records that this replica has committed.
+void make_official(World& world, Node& replica) {
+  world.official_log.records = replica.model().records;
+  world.committed_end =
+      std::max(world.committed_end, replica.replicated()->offsets().high_watermark);
+}
+
 }  // namespace
 
 bool is_in_sync(World& world, Node& replica) {
@@ -134,15 +142,26 @@ void elect(World& world, Node& replica, sim::Random& random) {
   if (!is_in_sync(world, replica)) {
     elect_uncleanly(world, replica, random);
   } else {
+    // The log can lead and upload in the new epoch even if the call fails.
+    make_official(world, replica);
     replica.changed("assign_leader_epoch " + std::to_string(world.epoch),
                     replica.replicated()->assign_leader_epoch(world.epoch));
   }
   if (!replica.is_usable()) return;
   replica.session.leads = true;
   world.leader = &replica;
-  world.official_log.records = replica.model().records;
-  world.committed_end =
-      std::max(world.committed_end, replica.replicated()->offsets().high_watermark);
+  make_official(world, replica);
+}
+
+void fail_return_of_leader(World& world, Node& replica, sim::Random& random) {
+  Node& deposed = *world.leader;
+  elect(world, replica, random);
+  if (!is_in_sync(world, deposed)) return;
+  deposed.machine.inject({.file = "*leader-epoch-checkpoint", .sys_errno = ENOSPC},
+                         FaultKind::kDiskFull);
+  elect(world, deposed, random);
+  if (deposed.is_running())
+    deposed.attempted("Log::sync_remote", deposed.replicated()->sync_remote());
 }
 
 void ensure_leader(World& world, sim::Random& random) {

@@ -114,9 +114,17 @@ void advance_switch(World& world, Node& replica, sim::Random& random) {
 }
 
 void produce(World& world, Node& replica, sim::Random& random) {
+  // A long pause outdates the segment's file. After a short one, retention is due while the last
+  // batches are only in the journal.
+  if (world.swarm.has_future_timestamps) {
+    const std::int64_t pause_ms = random.percent(40) ? 61'000 : kMaintenanceIntervalMs;
+    for (Node& node : world.nodes)
+      node.machine.clock().advance_ms(pause_ms);
+  }
   append_batches(replica, world.swarm.replicated_log(), random);
   for (Node& follower : world.nodes) {
-    if (!follower.session.leads && random.percent(60)) follow(world, follower, random);
+    if (!follower.session.leads && random.percent(world.swarm.follow_percent))
+      follow(world, follower, random);
   }
   raise_high_watermark(world, replica, random);
 }
@@ -127,7 +135,7 @@ void tier(World& world, Node& replica, sim::Random& random) {
 }
 
 void take_over(World& world, Node& replica, sim::Random& random) {
-  if (random.percent(60)) follow(world, replica, random);
+  if (random.percent(world.swarm.follow_percent)) follow(world, replica, random);
   Node* const deposed = world.leader;
   elect(world, replica, random);
   // Both logs grow, so that the deposed leader's can reach past the bucket's end with other
