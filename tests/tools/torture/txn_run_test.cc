@@ -16,7 +16,7 @@ namespace {
 TEST(TxnTorture, ResendsTheBatchesOfALogThatItsSyncReloads) {
   TxnRunOptions options;
   options.seed = 585;
-  EXPECT_EQ(run_txn_seed(options).violations, std::vector<std::string>());
+  EXPECT_TRUE(run_txn_seed(options).violations.empty());
 }
 
 TEST(TxnTorture, BreaksNoPromiseAndRepeatsFromItsSeed) {
@@ -27,7 +27,7 @@ TEST(TxnTorture, BreaksNoPromiseAndRepeatsFromItsSeed) {
 
     const TxnRunResult run = run_txn_seed(options);
 
-    ASSERT_EQ(run.violations, std::vector<std::string>()) << "seed " << seed;
+    ASSERT_TRUE(run.violations.empty()) << seed << ": " << run.violations[0].violation.what;
     EXPECT_GT(run.commits, 0U);
     EXPECT_EQ(run_txn_seed(options).trace_hash, run.trace_hash) << "seed " << seed;
     all.add(run);
@@ -63,6 +63,24 @@ TEST(TxnHistory, TellsPartsLeftoversAndStrangers) {
   EXPECT_EQ(history.check({{"a", "d"}, {"b"}}).size(), 1U) << "half of what nobody knows";
   EXPECT_EQ(history.check({{"a", "z"}, {"b"}}).size(), 1U) << "a value of nobody";
   EXPECT_EQ(history.check({{"a", "a"}, {"b"}}).size(), 2U) << "a value twice";
+}
+
+TEST(TxnHistory, NamesTheInvariantOfEachViolation) {
+  TxnHistory history;
+  const std::size_t committed = history.begin();
+  const std::size_t aborted = history.begin();
+  history.add(committed, 0, "a");
+  history.add(committed, 1, "b");
+  history.add(aborted, 0, "c");
+  history.set_outcome(committed, TxnOutcome::kCommitted);
+  history.set_outcome(aborted, TxnOutcome::kAborted);
+  const auto first = [&](const TxnValues& shown) { return history.check(shown).at(0).invariant; };
+
+  EXPECT_EQ(first({{}, {}}), Invariant::kAcknowledgedLost);
+  EXPECT_EQ(first({{"a"}, {}}), Invariant::kTransactionSplit);
+  EXPECT_EQ(first({{"a", "c"}, {"b"}}), Invariant::kAbortedVisible);
+  EXPECT_EQ(first({{"a", "z"}, {"b"}}), Invariant::kValueChanged);
+  EXPECT_EQ(first({{"a", "a"}, {"b"}}), Invariant::kSequenceTwice);
 }
 
 TEST(TxnHistory, HoldsLogsToWhatReadersSawBeforeEveryMarkerWasThere) {

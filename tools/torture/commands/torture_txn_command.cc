@@ -1,4 +1,5 @@
 // `oncelog torture txn`: transactions through the coordinator on a simulated machine.
+#include <cstdio>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,14 +57,17 @@ int run(const TortureTxnArguments& arguments) {
   torture::SeedSequence seeds(range->first,
                               arguments.only ? range->first : range->last.value_or(UINT64_MAX),
                               range->seconds(arguments.seconds));
-  std::uint64_t first_failing = range->first;
+  Json failing_seeds = Json::array();
   while (const std::optional<std::uint64_t> seed = seeds.next()) {
     options.seed = *seed;
     const torture::TxnRunResult result = torture::run_txn_seed(options);
-    if (all.violations.empty()) first_failing = *seed;
     all.add(result);
-    for (const std::string& what : result.violations)
-      print_error(text("torture txn: seed {}: {}", *seed, what));
+    if (!result.violations.empty()) failing_seeds.push(*seed);
+    for (const torture::Failure& failure : result.violations) {
+      print_error(text("torture txn: seed {}: {}: {}", *seed, failure.how, failure.violation.what));
+      print_failure("txn", failure);
+    }
+    std::fflush(stdout);  // a later seed may abort the process
   }
   if (arguments.json) {
     print_line("{}", to_text(Json::object({{"mode", "txn"},
@@ -76,6 +80,7 @@ int run(const TortureTxnArguments& arguments) {
                                            {"refused", all.refused},
                                            {"shared_journal", shared_journal_json(all)},
                                            {"violations", all.violations.size()},
+                                           {"failing_seeds", failing_seeds},
                                            {"guarantees", guarantees_json(all.checks)}})));
   } else {
     print_guarantees(all.checks);
@@ -91,7 +96,7 @@ int run(const TortureTxnArguments& arguments) {
   }
   if (all.violations.empty()) return kExitFine;
   const Status exported = export_history(arguments.history, [&](std::ostream& out) {
-    torture::write_txn_history(first_failing, out);
+    torture::write_txn_history(all.violations.front().seed, out);
   });
   return exported.ok() ? kExitDamaged : fail(exported.error());
 }
@@ -105,7 +110,7 @@ void add_torture_txn(Command& torture) {
            "Crash multi-partition transactions on a simulated disk.\n"
            "Injects lost responses, zombie producers, delayed requests, timeouts, crashes, and\n"
            "I/O errors in the shared journal and in segments.\n"
-           "Exits with 1 if the logs contradict the responses to clients.",
+           "A violation is printed as one JSON line with its seed, and sets exit code 1.",
            "oncelog torture txn --seconds 20")
       .number("--seconds", arguments->seconds, kSecondsHelp, 1, 86400)
       .number("--first", arguments->first, "first seed", 0)

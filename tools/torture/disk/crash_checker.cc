@@ -196,8 +196,8 @@ void CrashChecker::check_txns(State& state, const std::string& directory,
   const TxnRecovery recovery{io, directory, random.next(), state.recorded ? 0 : kSteps};
   TxnRunResult result = recover_transactions(recovery, state.txns_recovered);
   report.counts.checks.add(result.checks);
-  for (std::string& what : result.violations)
-    violations.push_back({Invariant::kTransactionSplit, 0, std::move(what)});
+  for (auto& failure : result.violations)
+    violations.push_back(std::move(failure.violation));
   report.counts.acked_checked = state.txns_recovered.values();
   report.counts.txn_states = 1;
   if (commit_strategy_of(seed_) == CommitStrategy::kSharedJournal)

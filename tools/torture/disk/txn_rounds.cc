@@ -35,7 +35,10 @@ std::vector<std::string> write_transactions(const std::string& directory, std::u
   TxnRunOptions run;
   run.seed = seed;
   run.steps = static_cast<int>(operations_of(seed) / 2);
-  return run_txns(run, host, history).violations;
+  std::vector<std::string> violations;
+  for (const auto& failure : run_txns(run, host, history).violations)
+    violations.push_back(failure.violation.what);
+  return violations;
 }
 
 TxnRunResult recover_transactions(const TxnRecovery& recovery, TxnHistory& history) {

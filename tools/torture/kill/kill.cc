@@ -142,10 +142,9 @@ class Worker {
     std::ofstream trace(*folder + "/trace");
     for (const std::string& line : lines)
       trace << line << '\n';
-    for (const std::string& what : result.violations) {
-      const Violation violation{Invariant::kTransactionSplit, 0, what};
-      exported.violation(violation, "kept in " + *folder);
-      fail(seed, result.crashes, violation, "kept in " + *folder);
+    for (const Failure& failure : result.violations) {
+      exported.violation(failure.violation, "kept in " + *folder);
+      fail(seed, result.crashes, failure.violation, "kept in " + *folder);
     }
     std::ofstream(kill_history_path(options_.directory, seed)) << json_lines.str();
   }

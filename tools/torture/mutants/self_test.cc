@@ -23,7 +23,7 @@ struct Progress {
   std::uint64_t seed = 0;
   std::uint64_t states = 0;
   bool found = false;
-  std::optional<Invariant> by;  ///< `torture txn` does not name the guarantee
+  Invariant by = Invariant::kUnexpectedError;  ///< if `found`
   CheckCounts checks;
 };
 
@@ -54,6 +54,7 @@ void search_txn_seed(Progress& progress) {
   progress.checks.add(result.checks);
   progress.states += result.crashes;
   progress.found = !result.violations.empty();
+  if (progress.found) progress.by = result.violations.front().violation.invariant;
 }
 
 /// One seed of one workload.
@@ -131,7 +132,7 @@ Result<FoundFault> outcome_of(const PlantedFault& fault, const Progress& last, E
   out.states = last.states;
   out.checks = last.checks;
   out.found = last.found;
-  if (last.found) out.by = last.by ? to_string(*last.by) : "transaction model";
+  if (last.found) out.by = to_string(last.by);
   if (status.signal != 0) {
     out.found = true;
     out.by = "the engine stopped by signal " + std::to_string(status.signal);

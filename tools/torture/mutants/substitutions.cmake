@@ -329,6 +329,15 @@ plant(txn/log/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/log/maintenance/retention.cc
+  [[if (segment.unwritten_tail() != nullptr) return false;]]
+  [[if (segment.unwritten_tail() != nullptr && !is_planted("tail-dated-by-file")) return false;]])
+
+plant(txn/client/producer_session.cc
+  [[if (is_repeated) {]]
+  [[if (is_planted("reload-not-resent")) return status;
+    if (is_repeated) {]])
+
+plant(txn/log/maintenance/retention.cc
   [[count = deletable_segments(copy_.deletable_end());]]
   [[count =
       deletable_segments(is_planted("unuploaded-deleted") ? kUnlimited : copy_.deletable_end());]])

@@ -96,7 +96,7 @@ class OffsetsRun {
       status = i + 1 == options_.steps ? check() : step();
       if (machine_.is_process_dead()) status = recover(status.ok() ? model_ : before);
     }
-    if (!status.ok()) result_.violations.push_back("offsets: " + to_string(status.error()));
+    if (!status.ok()) violated(Invariant::kUnexpectedError, to_string(status.error()));
     result_.trace_hash = machine_.trace_hash();
     return std::move(result_);
   }
@@ -104,6 +104,9 @@ class OffsetsRun {
  private:
   void note(const std::string& line) const {
     if (options_.trace) options_.trace("offsets: " + line);
+  }
+  void violated(Invariant invariant, std::string what) {
+    result_.fail(options_, "offsets", {invariant, 0, std::move(what)});
   }
 
   Status open() {
@@ -218,9 +221,8 @@ class OffsetsRun {
     ONCELOG_TRY_ASSIGN(const std::string found, read());
     note("read " + found);
     result_.checks.count(Invariant::kAcknowledgedLost);
-    if (found != model_.expected()) {
-      result_.violations.push_back("offsets: read " + found + "but expected " + model_.expected());
-    }
+    if (found != model_.expected())
+      violated(Invariant::kAcknowledgedLost, "read " + found + "but expected " + model_.expected());
     return {};
   }
 

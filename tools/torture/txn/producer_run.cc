@@ -43,9 +43,9 @@ class ProducerRun {
       if (machine_.is_process_dead() || (!status.ok() && machine_.explains(status.error())))
         status = replace_producer();
     }
-    if (!status.ok()) violated(to_string(status.error()));
+    if (!status.ok()) violated(Invariant::kUnexpectedError, to_string(status.error()));
     status = replace_producer();
-    if (!status.ok()) violated(to_string(status.error()));
+    if (!status.ok()) violated(Invariant::kUnexpectedError, to_string(status.error()));
     if (status.ok() && history_.size() > 0) {
       const bool committed = history_.outcome(history_.size() - 1) == TxnOutcome::kCommitted;
       note(committed ? "the last transaction is committed" : "the last transaction is aborted");
@@ -59,12 +59,14 @@ class ProducerRun {
  private:
   bool is_two_phase() const { return options_.seed % 3 == 0; }
   bool is_job() const { return options_.seed % 7 == 4; }
+  /// A segment's write then often fails between two sends, so that the second one reloads its log.
+  bool fails_between_sends() const { return options_.seed % 8 == 0; }
   void note(const std::string& line) const {
     if (options_.trace) options_.trace("producer: " + line);
   }
-  void violated(const std::string& what) {
-    note("VIOLATION: " + what);
-    result_.violations.push_back("producer: " + what);
+  void violated(Violation violation) { result_.fail(options_, "producer", std::move(violation)); }
+  void violated(Invariant invariant, std::string what) {
+    violated({invariant, 0, std::move(what)});
   }
 
   void crash() {
@@ -170,13 +172,13 @@ class ProducerRun {
   void maybe_fail_journal(std::uint64_t percent) {
     if (!machine_.has_journal() || !injects_faults_ || !random_.percent(percent)) return;
     note("the journal will fail");
-    machine_.fail_journal(random_);
+    fails_between_sends() ? machine_.fail_journal_and_next_write() : machine_.fail_journal(random_);
   }
 
   Status step() {
-    maybe_fail_journal(1);
+    maybe_fail_journal(fails_between_sends() ? 30 : 1);
     const std::uint64_t dice = random_.below(100);
-    const std::size_t log = random_.below(kTxnLogs);
+    const std::size_t log = random_.below(fails_between_sends() ? 2 : kTxnLogs);
     if (!txn_) {
       if (is_job()) ONCELOG_TRY(check_table());
       ONCELOG_TRY(producer_->begin());
@@ -221,14 +223,17 @@ class ProducerRun {
     }
     ONCELOG_TRY_ASSIGN(const auto found, table_->get("last"));
     result_.checks.count(Invariant::kTransactionSplit);
-    if (found.value_or("") != expected) violated("the table's value is not \"" + expected + '"');
+    if (found.value_or("") != expected)
+      violated(Invariant::kTransactionSplit, "the table's value is not \"" + expected + '"');
     return {};
   }
 
   Status check_job(Offset committed) {
     ONCELOG_TRY_ASSIGN(const auto input, backend_.store->find_log({"in", 0}));
+    result_.checks.count(Invariant::kAcknowledgedLost);
     if (input->offsets().log_start > std::max<Offset>(committed, 0))
-      violated("input was deleted past the committed offset " + std::to_string(committed));
+      violated(Invariant::kAcknowledgedLost,
+               "input was deleted past the committed offset " + std::to_string(committed));
     return {};
   }
 
@@ -294,12 +299,12 @@ class ProducerRun {
     if (machine_.is_process_dead()) return {};
     for (const std::shared_ptr<Log>& log : logs_) {
       if (log->offsets().last_stable < log->offsets().high_watermark)
-        violated("a transaction hangs in " + to_string(log->name()));
+        violated(Invariant::kLsoWrong, "a transaction hangs in " + to_string(log->name()));
     }
     result_.checks.count(Invariant::kLsoWrong, logs_.size());
     history_.count_checks(shown, result_.checks);
-    for (const std::string& what : history_.check(shown))
-      violated(what);
+    for (const Violation& violation : history_.check(shown))
+      violated(violation);
     history_.settle(shown);
     Offset expected = kNoOffset;
     for (const std::size_t txn : with_offsets_) {
@@ -308,8 +313,8 @@ class ProducerRun {
     const Offset found = offsets.empty() ? kNoOffset : offsets.front().offset;
     result_.checks.count(Invariant::kTransactionSplit);
     if (found != expected)
-      violated("the group's offset is " + std::to_string(found) + ", not " +
-               std::to_string(expected));
+      violated(Invariant::kTransactionSplit, "the group's offset is " + std::to_string(found) +
+                                                 ", not " + std::to_string(expected));
     return is_job() ? check_job(expected) : Status();
   }
 

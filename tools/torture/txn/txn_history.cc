@@ -114,7 +114,7 @@ void TxnHistory::count_checks(const TxnValues& shown, CheckCounts& checks) const
   }
 }
 
-std::vector<std::string> TxnHistory::see(const TxnValues& shown) {
+std::vector<Violation> TxnHistory::see(const TxnValues& shown) {
   Comparison now = compare(shown, false);
   for (std::size_t txn = 0; txn < txns_.size(); ++txn) {
     if (now.seen[txn] > 0 && txns_[txn].outcome == TxnOutcome::kUnknown)
@@ -137,18 +137,19 @@ TxnHistory::Comparison TxnHistory::compare(const TxnValues& shown, bool complete
   for (std::size_t log = 0; log < shown.size(); ++log) {
     std::map<std::size_t, std::size_t> last;  // of each transaction
     for (const std::string& value : shown[log]) {
+      const auto wrong = [&](Invariant invariant, const char* how) {
+        out.wrong.push_back({invariant, static_cast<LogNumber>(log),
+                             "log " + std::to_string(log) + " shows " + value + how});
+      };
       const auto place = places_.find(value);
       if (place == places_.end() || place->second.log != log) {
-        out.wrong.push_back("log " + std::to_string(log) + " shows " + value +
-                            ", which was never acknowledged there");
+        wrong(Invariant::kValueChanged, ", which was never acknowledged there");
         continue;
       }
       const std::size_t txn = place->second.txn;
       const auto before = last.find(txn);
-      if (before != last.end() && before->second >= place->second.number) {
-        out.wrong.push_back("log " + std::to_string(log) + " shows " + value +
-                            " twice or out of order");
-      }
+      if (before != last.end() && before->second >= place->second.number)
+        wrong(Invariant::kSequenceTwice, " twice or out of order");
       last[txn] = place->second.number;
       ++out.seen[txn];
     }
@@ -156,24 +157,29 @@ TxnHistory::Comparison TxnHistory::compare(const TxnValues& shown, bool complete
   for (std::size_t txn = 0; txn < txns_.size(); ++txn) {
     const std::size_t values = txns_[txn].values;
     const std::size_t seen = out.seen[txn];
-    std::optional<std::string> wrong;
+    const auto wrong = [&](Invariant invariant, const char* how) {
+      out.wrong.push_back({invariant, 0,
+                           "transaction " + std::to_string(txn) + ' ' + how + ": " +
+                               std::to_string(seen) + " of " + std::to_string(values) + " values"});
+    };
     switch (txns_[txn].outcome) {
       case TxnOutcome::kOpen:
-        if (seen > 0) wrong = "is open and visible";
+        if (seen > 0) wrong(Invariant::kAbortedVisible, "is open and visible");
         break;
       case TxnOutcome::kAborted:
-        if (seen > 0) wrong = "was aborted and is visible";
+        if (seen > 0) wrong(Invariant::kAbortedVisible, "was aborted and is visible");
         break;
       case TxnOutcome::kCommitted:
-        if (complete && seen != values) wrong = "was committed and is not visible as a whole";
+        if (complete && seen != values) {
+          wrong(seen == 0 ? Invariant::kAcknowledgedLost : Invariant::kTransactionSplit,
+                "was committed and is not visible as a whole");
+        }
         break;
       case TxnOutcome::kUnknown:
-        if (complete && seen != 0 && seen != values) wrong = "is visible in part";
+        if (complete && seen != 0 && seen != values)
+          wrong(Invariant::kTransactionSplit, "is visible in part");
         break;
     }
-    if (!wrong) continue;
-    out.wrong.push_back("transaction " + std::to_string(txn) + " " + *wrong + ": " +
-                        std::to_string(seen) + " of " + std::to_string(values) + " values");
   }
   return out;
 }

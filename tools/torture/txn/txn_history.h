@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "tools/torture/check/history_writer.h"
+#include "tools/torture/check/violation.h"
 #include "tools/torture/txn/txn_call.h"
 
 namespace oncelog::torture {
@@ -64,15 +65,13 @@ class TxnHistory {
   std::size_t values() const;
 
   /// Compares the model with the committed values of the logs, once all decided transactions are
-  /// complete. Returns a sentence for each violation.
-  std::vector<std::string> check(const TxnValues& shown) const {
-    return compare(shown, true).wrong;
-  }
+  /// complete.
+  std::vector<Violation> check(const TxnValues& shown) const { return compare(shown, true).wrong; }
   /// Adds the checks that `check` makes of `shown`.
   void count_checks(const TxnValues& shown, CheckCounts& checks) const;
   /// Checks values that readers saw, perhaps before every log had its marker. A transaction that is
   /// partly visible counts as committed from now on, and must not have been open or aborted.
-  std::vector<std::string> see(const TxnValues& shown);
+  std::vector<Violation> see(const TxnValues& shown);
   /// Decides all unknown outcomes by the logs. REQUIRES: no earlier transaction can still be ended.
   void settle(const TxnValues& shown);
 
@@ -87,7 +86,7 @@ class TxnHistory {
     std::size_t number = 0;  ///< among all values, in the order of their responses
   };
   struct Comparison {
-    std::vector<std::string> wrong;
+    std::vector<Violation> wrong;
     std::vector<std::size_t> seen;  ///< values, by transaction
   };
   Comparison compare(const TxnValues& shown, bool complete) const;

@@ -52,6 +52,12 @@ void TxnMachine::fail_journal(sim::Random& random) {
   inject(rule, FaultKind::kWriteError);
 }
 
+void TxnMachine::fail_journal_and_next_write() {
+  if (!faults().hits_by_rule().empty()) return;
+  inject({.file = "oncelog.journal*"}, FaultKind::kWriteError);
+  inject({.file = "*/t-*/*.log", .sys_errno = ENOSPC}, FaultKind::kWriteError);
+}
+
 bool TxnMachine::explains(const Error& error) const {
   constexpr std::array kOfFailedLog{ErrorCode::kIo,
                                     ErrorCode::kDiskFull,

@@ -25,6 +25,9 @@ class TxnMachine : public Machine {
   /// Fails one of the next journal writes or syncs. Half of the time it also fails one of the next
   /// segment writes or syncs. Only the first call in a process has an effect.
   void fail_journal(sim::Random& random);
+  /// As `fail_journal`, and the next write to a partition of the topic `t` finds the disk full
+  /// once.
+  void fail_journal_and_next_write();
   /// Whether a valid call may return `error`. A failed journal alone explains none, because the
   /// logs then sync their own files.
   bool explains(const Error& error) const;

@@ -70,16 +70,20 @@ class TxnRun {
   void note(const std::string& line) {
     if (options_.trace) options_.trace(line);
   }
-  void violated(const std::string& what) {
-    note("VIOLATION: " + what);
-    result_.violations.push_back(what);
+  void violated(Violation violation) {
+    result_.fail(options_, "coordinator", std::move(violation));
+  }
+  void violated(Invariant invariant, std::string what) {
+    violated({invariant, 0, std::move(what)});
   }
   /// An error is a violation unless the host has crashed.
-  bool expect_success(const Status& status, const std::string& what) {
-    if (!host_.has_crashed()) result_.checks.count(Invariant::kUnexpectedError);
+  bool expect_success(const Status& status, const std::string& what,
+                      Invariant invariant = Invariant::kUnexpectedError) {
+    if (!host_.has_crashed()) result_.checks.count(invariant);
     if (status.ok()) return true;
     note(what + ": " + to_string(status.error()));
-    if (!host_.has_crashed()) violated(what + " was refused: " + to_string(status.error()));
+    if (!host_.has_crashed())
+      violated(invariant, what + " was refused: " + to_string(status.error()));
     return false;
   }
   /// Returns nothing after an error or a crash.
@@ -89,11 +93,7 @@ class TxnRun {
     return std::move(response).value();
   }
 
-  bool open_host() {
-    const bool opened = expect_success(host_.open(), "opening");
-    if (!host_.has_crashed()) result_.checks.count(Invariant::kDoesNotOpen);
-    return opened;
-  }
+  bool open_host() { return expect_success(host_.open(), "opening", Invariant::kDoesNotOpen); }
 
   void open() {
     if (!open_host()) return restart_if_crashed();
@@ -119,8 +119,8 @@ class TxnRun {
     const std::optional<TxnValues> shown = read();
     if (!shown) return;
     history_.count_checks(*shown, result_.checks);
-    for (const std::string& what : history_.check(*shown))
-      violated(what);
+    for (const Violation& violation : history_.check(*shown))
+      violated(violation);
     static_cast<void>(history_.see(*shown));  // finds no further violations
   }
 
@@ -129,8 +129,8 @@ class TxnRun {
     note("concurrent read");
     const std::optional<TxnValues> shown = read();
     if (!shown) return;
-    for (const std::string& what : history_.see(*shown))
-      violated(what);
+    for (const Violation& violation : history_.see(*shown))
+      violated(violation);
   }
 
   std::optional<TxnValues> read() {
@@ -226,7 +226,8 @@ class TxnRun {
       const std::optional<TxnResponse> again = request(append, "append again");
       if (!again) return;
       result_.checks.count(Invariant::kSequenceTwice);
-      if (!again->duplicate) violated("a batch that was sent again was appended again");
+      if (!again->duplicate)
+        violated(Invariant::kSequenceTwice, "a batch that was sent again was appended again");
     }
     history_.add(*producer.txn, append.log, append.value);
     ++producer.next[append.log];
@@ -247,7 +248,8 @@ class TxnRun {
     if (random_.percent(20)) {
       const std::optional<TxnResponse> again = request(call, "end again");
       if (again && !(again->identity == ended->identity)) {
-        violated("a retried end of a transaction got a different response");
+        violated(Invariant::kUnexpectedError,
+                 "a retried end of a transaction got a different response");
       }
     }
     if (producer.who.transaction_version == 2 && random_.percent(20))
@@ -326,7 +328,8 @@ class TxnRun {
     ++result_.refused;
     if (host_.has_crashed()) return;
     result_.checks.count(Invariant::kFencedWrote);
-    if (status.ok()) violated("a fenced producer's " + what + " was accepted");
+    if (status.ok())
+      violated(Invariant::kFencedWrote, "a fenced producer's " + what + " was accepted");
   }
 
   /// Replaces all producers. No transaction may be open after that.
@@ -345,7 +348,7 @@ class TxnRun {
       if (response && shown) {
         history_.settle(*shown);
         result_.checks.count(Invariant::kLsoWrong);
-        if (!response->settled) violated("a transaction stayed open");
+        if (!response->settled) violated(Invariant::kLsoWrong, "a transaction stayed open");
         return;
       }
       restart_if_crashed();
@@ -385,6 +388,11 @@ void TxnRunResult::add(const TxnRunResult& other) {
   violations.insert(violations.end(), other.violations.begin(), other.violations.end());
 }
 
+void TxnRunResult::fail(const TxnRunOptions& options, std::string_view part, Violation violation) {
+  if (options.trace) options.trace(std::string(part) + ": VIOLATION: " + violation.what);
+  violations.push_back({options.seed, crashes, std::string(part), std::move(violation)});
+}
+
 TxnRunResult run_txns(const TxnRunOptions& options, TxnHost& host, TxnHistory& history) {
   return TxnRun(options, host, history).run();
 }
@@ -411,8 +419,8 @@ void write_txn_history(std::uint64_t seed, std::ostream& out) {
   options.trace = [&history](const std::string& line) { history.note(line); };
   options.on_event = [&history](const TxnEvent& event) { write_txn_event(history, event); };
   const TxnRunResult result = run_txn_seed(options);
-  for (const std::string& what : result.violations)
-    history.add("violation", Json::object({{"what", what}}));
+  for (const Failure& failure : result.violations)
+    history.violation(failure.violation, failure.how);
 }
 
 }  // namespace oncelog::torture

@@ -6,8 +6,10 @@
 #include <functional>
 #include <ostream>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "tools/torture/check/tally.h"
 #include "tools/torture/txn/journal_use.h"
 #include "tools/torture/txn/txn_history.h"
 #include "tools/torture/txn/txn_host.h"
@@ -26,9 +28,11 @@ struct TxnRunResult {
   std::uint64_t transactions = 0;
   std::uint64_t commits = 0;  ///< acknowledged ones
   std::uint64_t crashes = 0;
-  std::uint64_t refused = 0;            ///< calls of fenced producers and late requests
-  std::vector<std::string> violations;  ///< the run ends with the first step that has some
-  std::uint64_t trace_hash = 0;         ///< run_txn_seed: equal for equal runs
+  std::uint64_t refused = 0;  ///< calls of fenced producers and late requests
+  /// The run ends with the first step that has some. Their `state` is the number of earlier
+  /// crashes.
+  std::vector<Failure> violations;
+  std::uint64_t trace_hash = 0;  ///< run_txn_seed: equal for equal runs
   CheckCounts checks;
   // Only in the simulator:
   std::uint64_t journal_seeds = 0;  ///< seeds whose usual commit strategy is the shared journal
@@ -37,6 +41,8 @@ struct TxnRunResult {
   JournalUse by_producer;
 
   void add(const TxnRunResult& other);
+  /// Records and traces a violation. `part` names the kind of run that has found it.
+  void fail(const TxnRunOptions& options, std::string_view part, Violation violation);
 };
 
 /// Opens `host`, whose logs must match `history`, and runs new producers on it. At the end every

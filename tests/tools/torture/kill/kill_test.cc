@@ -132,7 +132,7 @@ TEST(KillTransactions, HaveOneOutcomeWheneverTheirCoordinatorIsKilled) {
 
     const TxnRunResult run = run_txns(options, process, history);
 
-    ASSERT_EQ(run.violations, std::vector<std::string>()) << "seed " << seed;
+    ASSERT_TRUE(run.violations.empty()) << seed << ": " << run.violations[0].violation.what;
     EXPECT_GT(run.commits, 0U);
     kills += run.crashes;
   }
