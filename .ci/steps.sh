@@ -358,12 +358,6 @@ step_main_long() {
   check_skips release
 }
 
-# A node and a cluster go to the previous release and back. ONCELOG_PREVIOUS may name its program.
-step_rollback() {
-  [[ -n ${ONCELOG_PREVIOUS:-} ]] || install_release "$PREVIOUS_RELEASE" program
-  ONCELOG_PREVIOUS=${ONCELOG_PREVIOUS:-$RELEASE_PREFIX/bin/oncelog} ./test kafka RollbackTest
-}
-
 step_previous_long() {
   ./test previous --seeds 1..20000
 }

@@ -16,7 +16,6 @@ import java.util.stream.LongStream;
 import oncelog.cluster.Ledger.Outcome;
 import oncelog.cluster.Ledger.Position;
 import oncelog.support.Clients;
-import oncelog.support.Sandbox;
 import oncelog.support.Wait;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.producer.Producer;
@@ -44,22 +43,13 @@ final class Load implements AutoCloseable {
   private long rounds;
   private volatile boolean isFinished;
 
+  /** Consecutive ids belong to different partitions, so that every coordinator has one. */
   Load(Cluster cluster, Random random) throws Exception {
-    this(cluster.box(), withTopic(cluster), random);
-    // A failover has the same effect as a late start (see withTopic) until each partition knows the
-    // idempotent producer. A Java leader would then refuse its first batch forever.
-    Wait.until("the first burst", () -> bursts.get() > 0);
-  }
-
-  /**
-   * Uses an existing {@link #TOPIC}. Consecutive ids belong to different partitions, so that every
-   * coordinator has one.
-   */
-  Load(Sandbox box, Clients clients, Random random) {
-    this.clients = clients;
-    box.own(this);
+    clients = withTopic(cluster);
+    cluster.box().own(this);
     for (int index = 0; index < Cluster.INTERNAL_PARTITIONS; index++) {
-      Writer writer = new Writer("writer-" + index, box, clients, ledger, random.nextLong());
+      Writer writer =
+          new Writer("writer-" + index, cluster.box(), clients, ledger, random.nextLong());
       writers.add(writer);
       repeat(() -> {
         writer.step();
@@ -72,6 +62,9 @@ final class Load implements AutoCloseable {
     repeat(() -> poll(committedReader, true));
     var uncommittedReader = reader("read_uncommitted");
     repeat(() -> poll(uncommittedReader, false));
+    // A failover has the same effect as a late start (see withTopic) until each partition knows the
+    // idempotent producer. A Java leader would then refuse its first batch forever.
+    Wait.until("the first burst", () -> bursts.get() > 0);
   }
 
   /** Grows when every producer has completed more work. Fails as soon as a client has. */

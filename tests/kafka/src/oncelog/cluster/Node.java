@@ -29,7 +29,6 @@ public final class Node implements Broker {
   private final Kafka kafka;
   private Kind kind;
   private List<String> jvm;
-  private Path program;
   private volatile Child process;
   private volatile State state = State.DOWN;
 
@@ -59,11 +58,6 @@ public final class Node implements Broker {
   public Node runAs(Kind next) {
     kind = next;
     return this;
-  }
-
-  /** Chooses the program for the next start as an oncelog node. */
-  void useProgram(Path next) {
-    program = next;
   }
 
   /** Replaces the small JVM of the tests by this command line, up to the main class. */
@@ -180,8 +174,7 @@ public final class Node implements Broker {
       process = kafka.process();
     } else {
       Files.createDirectories(directory());
-      process = box.spawn(program == null ? Env.program() : program,
-          "serve", "--config", kafka.writeProperties());
+      process = box.spawn(Env.program(), "serve", "--config", kafka.writeProperties());
     }
   }
 

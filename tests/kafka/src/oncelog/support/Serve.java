@@ -11,7 +11,6 @@ public final class Serve implements Broker {
   private final int port;
   private final List<String> options;
   private final Clients clients;
-  private Path program = Env.program();
   private Child process;
 
   public Serve(Sandbox box, Path directory, String... options) throws IOException {
@@ -27,14 +26,9 @@ public final class Serve implements Broker {
     clients = box.own(new Clients(address()));
   }
 
-  /** Chooses the oncelog program for the next start. */
-  public void useProgram(Path next) {
-    program = next;
-  }
-
   @Override
   public Serve start() throws Exception {
-    process = box.spawn(program, "serve", directory, "--port", port, options);
+    process = box.spawn(Env.program(), "serve", directory, "--port", port, options);
     process.awaitOutput("event=serving");
     return this;
   }
