@@ -2,7 +2,7 @@
 # Builds and installs earlier releases, for ./test previous and .ci/run. Sourced after setup.sh.
 
 # shellcheck disable=SC2034  # for the scripts that source this
-PREVIOUS_RELEASE=f1f719f4 # 0.1.8
+PREVIOUS_RELEASE=e2a4beea # 0.1.9
 
 # git, in a clone that may belong to another user.
 project_git() {
@@ -39,25 +39,24 @@ releases_folder() {
   fi
 }
 
-# build_commit COMMIT library|program PREFIX
+# build_commit COMMIT PREFIX
 build_commit() {
-  local source=$3.source tools=OFF
-  if [[ $2 == program ]]; then tools=ON; fi
+  local source=$2.source
   rm -rf "$source"
   mkdir "$source"
   project_git archive "$1" | tar -x -C "$source"
   (
     cd "$source" || exit
-    ONCELOG_WERROR=OFF configure release -DONCELOG_BUILD_TESTS=OFF "-DONCELOG_BUILD_TOOLS=$tools" \
+    ONCELOG_WERROR=OFF configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_TOOLS=OFF \
       -DONCELOG_WITH_TORTURE=OFF -DONCELOG_WITH_BENCH=OFF
     build release
-    cmake --install build/release --prefix "$3" >/dev/null
+    cmake --install build/release --prefix "$2" >/dev/null
   )
   rm -rf "$source"
 }
 
-# install_release COMMIT library|program: installs it unless it is cached, and sets RELEASE_PREFIX.
-# The program includes the library. Relies on `set -e`, so do not call it in a condition.
+# install_release COMMIT: installs its library unless it is cached, and sets RELEASE_PREFIX.
+# Relies on `set -e`, so do not call it in a condition.
 install_release() {
   local commit compiler
   if ! find_commit "$1"; then
@@ -70,11 +69,10 @@ install_release() {
   RELEASE_PREFIX=$(releases_folder)/${commit:0:12}-${compiler:0:8}
   (
     flock 9
-    if [[ ! -e $RELEASE_PREFIX/.has-$2 ]]; then
-      rm -f "$RELEASE_PREFIX"/.has-*
-      build_commit "$commit" "$2" "$RELEASE_PREFIX"
-      touch "$RELEASE_PREFIX"/.has-{library,"$2"}
+    if [[ ! -e $RELEASE_PREFIX/.has-library ]]; then
+      build_commit "$commit" "$RELEASE_PREFIX"
+      touch "$RELEASE_PREFIX/.has-library"
     fi
   ) 9>"$RELEASE_PREFIX.lock"
-  echo "the $2 of $1 is installed in $RELEASE_PREFIX"
+  echo "the library of $1 is installed in $RELEASE_PREFIX"
 }

@@ -11,12 +11,14 @@ CLUSTER = "needs a replicated broker, and Backend::open refuses it"
 NOT_DRAWN = {
     "Backend.open_at": "uses the real disk; programs pass its preset to Backend::open",
     "CoordinatorOptions.cluster": CLUSTER,
+    "Log.file_bytes_from": "depends on background writes, and on the indexes in memory",
     "Log.file_end": "shows the progress of background writes",
     "Log.recovery_report": "depends on the time of the last checkpoint",
     "OffsetStore.load": CLUSTER,
     "OffsetStore.set_under_min_isr": CLUSTER,
     "OffsetStore.unload": CLUSTER,
     "OffsetStoreOptions.replication": CLUSTER,
+    "StoreOptions.journal_logs_min": "has no effect",
 }
 # The driver uses these within other steps or arguments.
 INDIRECT = {

@@ -9,8 +9,8 @@ from pathlib import Path
 SCRIPT = """
     set -euo pipefail
     source "$0"
-    build_commit() { mkdir -p "$3"; echo building; "$OUTCOME"; echo built; }
-    install_release "$1" "$2"
+    build_commit() { mkdir -p "$2"; echo building; "$OUTCOME"; echo built; }
+    install_release "$1"
 """
 
 
@@ -25,24 +25,21 @@ class CacheTest(unittest.TestCase):
         git = "git init -q && git -c user.name=t -c user.email=t commit -q --allow-empty -m t"
         subprocess.run(git, shell=True, check=True, cwd=self.clone, env=self.environment)
 
-    def install(self, part: str = "library", commit: str = "HEAD", outcome: str = "true") -> str:
+    def install(self, commit: str = "HEAD", outcome: str = "true") -> str:
         releases = Path(__file__).resolve().parents[2] / ".ci/releases.sh"
         environment = self.environment | {"ONCELOG_CACHE": self.cache, "OUTCOME": outcome}
-        command = ["bash", "-c", SCRIPT, str(releases), commit, part]
+        command = ["bash", "-c", SCRIPT, str(releases), commit]
         done = subprocess.run(
             command, cwd=self.clone, env=environment, capture_output=True, text=True
         )
         return f"{done.stdout}{done.stderr}status {done.returncode}"
 
-    def test_each_part_is_built_once(self) -> None:
-        parts = ("library", "library", "program", "program", "library")
-        builds = ["building" in self.install(part) for part in parts]
-        self.assertEqual(builds, [True, False, True, False, False])
+    def test_a_release_is_built_once(self) -> None:
+        self.assertEqual(["building" in self.install() for _ in range(2)], [True, False])
         self.assertIn(f"installed in {self.cache}/releases/", self.install())
 
     def test_an_unfinished_build_is_repeated(self) -> None:
-        self.install()
-        self.assertEqual(self.install("program", outcome="false"), "building\nstatus 1")
+        self.assertEqual(self.install(outcome="false"), "building\nstatus 1")
         self.assertIn("built", self.install())
 
     def test_the_build_folder_replaces_an_unusable_cache(self) -> None:

@@ -40,7 +40,6 @@ CALLS: dict[str, Fields] = {
         **prefixed("a", STRUCTS["TopicOptions"]),
         **prefixed("b", STRUCTS["TopicOptions"]),
         "topics": "a,b a,b a,b a,b a,b b",
-        "batching_producers": "false",
     },
     "Backend.back_up": {},
     "Backend.close": {},
@@ -114,6 +113,7 @@ CALLS: dict[str, Fields] = {
         "sequence": "1 -1",
         "transaction_version": "2",
     },
+    "Log.note_refusal": {**LOG, **STRUCTS["ProducerIdentity"], "sequence": "1 2147483646 -1"},
     "Log.offset_for_timestamp": {
         **LOG,
         "timestamp_ms": TIME,
@@ -172,5 +172,5 @@ CALLS: dict[str, Fields] = {
     "traffic": {**LOG, "count": "2 5 9"},
     "fill_disk": {},
     "free_disk": {},
-    "exit": {"next": "previous"},
+    "exit": {},
 }

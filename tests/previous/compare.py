@@ -2,7 +2,6 @@
 
 import argparse
 import sys
-import tempfile
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
@@ -12,7 +11,7 @@ from difference import Difference
 from generator import generate
 from intended import RULES
 from program import Program, parse_program
-from release import Alternation, Driver, Run
+from release import Driver, Run
 from rules import Rule, rule_for
 
 
@@ -66,7 +65,6 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
     add("--drivers", nargs=2, required=True, help=argparse.SUPPRESS)
     add("--seeds", type=seed_range, default="1..1200", help="N or N..M (default %(default)s)")
     add("--program", type=Path, help="run the steps in this file instead")
-    add("--mode", choices=("separate", "alternating"), help="default: both")
     add("--keep-going", action="store_true", help="continue after an undeclared difference")
     add("--examples", type=positive, default=1, help="programs to print for each kind")
     add("--only", default="", metavar="REGEX", help="compare only these kinds of differences")
@@ -81,7 +79,7 @@ def print_trace(program: Program, run: Run) -> None:
         print(step, *filter(None, line.split("\t")), sep="\n    ")
 
 
-def compare_programs(options: argparse.Namespace, previous: Run, modes: dict[str, Run]) -> bool:
+def compare_programs(options: argparse.Namespace, previous: Run, current: Run) -> bool:
     tally = Tally([] if options.no_rules else RULES, options.examples, options.show_accepted)
     programs = ((f"seed {seed}", generate(seed)) for seed in options.seeds)
     if options.program:
@@ -92,21 +90,16 @@ def compare_programs(options: argparse.Namespace, previous: Run, modes: dict[str
             sys.exit(f"{name} has no steps")
         count += 1
         if options.trace:
-            print_trace(program, next(iter(modes.values())))
-        reference = Remembered(previous)
-        seen: list[Difference] = []
-        for mode, run in modes.items():
-            comparison = Comparison(reference, Remembered(run), options.only)
-            for found in comparison.differences(program):
-                if found not in seen:
-                    seen.append(found)
-                    tally.add(f"{name}, {mode}", comparison, found)
+            print_trace(program, current)
+        comparison = Comparison(Remembered(previous), Remembered(current), options.only)
+        for found in comparison.differences(program):
+            tally.add(name, comparison, found)
         if tally.has_failed and not options.keep_going:
             break
     for title, times in sorted(tally.counts.items()):
         print(f"{times:6} {title}")
     verdict = "FAILED" if tally.has_failed else "no undeclared difference"
-    print(f"{count} programs, {' and '.join(modes)}: {verdict}")
+    print(f"{count} programs: {verdict}")
     return not tally.has_failed
 
 
@@ -115,13 +108,8 @@ def main(arguments: list[str]) -> int:
     with (
         closing(Driver([options.drivers[0]])) as previous,
         closing(Driver([options.drivers[1]])) as current,
-        tempfile.TemporaryDirectory() as scratch,
     ):
-        alternation = Alternation(previous, current, Path(scratch, "image"))
-        modes: dict[str, Run] = {"separate": current, "alternating": alternation}
-        if options.mode:
-            modes = {options.mode: modes[options.mode]}
-        return 0 if compare_programs(options, previous, modes) else 1
+        return 0 if compare_programs(options, previous, current) else 1
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Compares two ways of running a program."""
+"""Compares the runs of a program on two releases."""
 
 import re
 
@@ -26,7 +26,7 @@ def with_numbered_ids(transcript: Transcript) -> Transcript:
 
 
 class Remembered:
-    """Avoids repeated runs: both modes need the same reference, and reductions overlap."""
+    """Avoids repeated runs: reductions overlap."""
 
     def __init__(self, run: Run) -> None:
         self.run = run

@@ -94,6 +94,7 @@ STRUCTS: dict[str, Fields] = {
         "file_ranges_only": "true",
         "range_check": "kWhenInDoubt:1 kAlways:2",
         "verify_epochs": "true",
+        "convert_legacy": "false",
     },
     "GroupMember": {
         "id": "m1",
@@ -228,7 +229,6 @@ STRUCTS: dict[str, Fields] = {
         "node_id": "1",
         "commit": "kPerLog:0 kSharedJournal:1",
         "journal_bytes_max": "0 262144",
-        "journal_logs_min": "1",
         "reserve_bytes": "65536",
         "maintenance": "true",
         "shards_per_directory": "2",

@@ -125,7 +125,7 @@ class Generator:
     def restart(self, open_call: str) -> None:
         if self.chance(0.5):
             self.add(Step("Backend.close", {}))
-        self.add(self.draw("exit"))
+        self.add(Step("exit", {}))
         if self.chance(0.2):
             self.add(self.draw("wait"))
         if self.copies and self.chance(0.5):

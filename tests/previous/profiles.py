@@ -11,7 +11,6 @@ class Profile(NamedTuple):
 
 COMMON_ARGUMENTS = {
     "wait:ms": 1,
-    "exit:next": 0.35,
     "*:preset": 0.7,
     "*:count": 0.5,
     "Consumer.commit:offset": 0.2,

@@ -1,12 +1,11 @@
-"""Runs programs on the driver of one release, or on two releases in turn."""
+"""Runs programs on the driver of one release."""
 
 import os
 import select
 import subprocess
 from collections.abc import Callable
-from pathlib import Path
 
-from program import Program, Step
+from program import Program
 
 Transcript = list[str]  # one line of observations for each step
 Run = Callable[[Program, int], Transcript]  # the number seeds the simulator's schedule
@@ -56,28 +55,3 @@ class Driver:
         with process:
             process.kill()
         return process.returncode
-
-
-class Alternation:
-    """Starts on the previous release. Each `exit` names the next one, by default the current."""
-
-    def __init__(self, previous: Run, current: Run, image: Path) -> None:
-        self.releases = {"previous": previous, "current": current}
-        self.image = {"image": str(image)}
-
-    def __call__(self, program: Program, schedule: int) -> Transcript:
-        transcript: Transcript = []
-        release = "previous"
-        for end, step in enumerate(program, 1):
-            following = step.arguments.get("next", "current") if step.call == "exit" else release
-            if following == release and end < len(program):
-                continue
-            part = program[len(transcript) : end]
-            load = [Step("load", self.image)] if transcript else []
-            save = [Step("save", self.image)] if end < len(program) else []
-            lines = self.releases[release](load + part + save, schedule)
-            if lines[-1].startswith(FAILURE):
-                return transcript + lines[len(load) : -1][: len(part) - 1] + lines[-1:]
-            transcript += lines[len(load) :][: len(part)]
-            release = following
-        return transcript

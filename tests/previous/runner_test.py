@@ -4,7 +4,6 @@ import contextlib
 import io
 import os
 import re
-import tempfile
 import unittest
 from pathlib import Path
 
@@ -14,7 +13,7 @@ from compare import compare_programs, parse_options
 from comparison import Comparison, Remembered
 from generator import generate
 from program import Program, parse_program
-from release import Alternation, Driver, Run, Transcript
+from release import Driver, Run, Transcript
 
 NOISY = parse_program("""
     Backend.open preset=application a.partitions=2
@@ -25,9 +24,6 @@ NOISY = parse_program("""
     exit
     Backend.open
     observe
-    exit next=previous
-    Backend.open
-    observe
 """)
 
 
@@ -35,7 +31,6 @@ class RunnerTest(unittest.TestCase):
     def setUp(self) -> None:
         self.driver = Driver([os.environ["ONCELOG_DRIVER"]])
         self.addCleanup(self.driver.close)
-        self.image = Path(self.enterContext(tempfile.TemporaryDirectory()), "image")
 
     def losing_metadata(self, program: Program, schedule: int) -> Transcript:
         return self.driver([step.without("metadata") for step in program], schedule)
@@ -43,16 +38,13 @@ class RunnerTest(unittest.TestCase):
     def passes(self, current: Run, seeds: str = "1..20") -> bool:
         options = parse_options(["--drivers", "", "", "--seeds", seeds])
         with contextlib.redirect_stdout(io.StringIO()):
-            return compare_programs(options, self.driver, {"tested": current})
+            return compare_programs(options, self.driver, current)
 
-    def test_a_release_equals_itself_in_both_modes(self) -> None:
+    def test_a_release_equals_itself(self) -> None:
         self.assertTrue(self.passes(self.driver))
-        self.assertTrue(self.passes(Alternation(self.driver, self.driver, self.image)))
 
-    def test_random_programs_find_a_fault_in_both_modes(self) -> None:
+    def test_random_programs_find_a_fault(self) -> None:
         self.assertFalse(self.passes(self.losing_metadata, "1..500"))
-        alternation = Alternation(self.driver, self.losing_metadata, self.image)
-        self.assertFalse(self.passes(alternation, "1..500"))
 
     def test_reduction_keeps_only_the_necessary_steps_and_arguments(self) -> None:
         comparison = Comparison(self.driver, self.losing_metadata)
@@ -71,17 +63,6 @@ class RunnerTest(unittest.TestCase):
         (cause,) = comparison.causes(comparison.differences(program)[0])
         self.assertEqual(cause.kind, "observe settings.cleanup.policy: compact -> delete")
 
-    def test_alternation_goes_up_and_back_on_the_same_data(self) -> None:
-        calls: list[str] = []
-
-        def current(program: Program, schedule: int) -> Transcript:
-            calls.extend(step.call for step in program)
-            return self.driver(program, schedule)
-
-        transcript = Alternation(self.driver, current, self.image)(NOISY, 1)
-        self.assertEqual(calls, ["load", "Backend.open", "observe", "exit", "save"])
-        self.assertIn("stored[g][a-0].metadata=m1", transcript[-1])
-
     def test_only_a_race_of_the_previous_release_is_accepted(self) -> None:
         def racing(program: Program, schedule: int) -> Transcript:
             return (self.driver if schedule % 2 else self.losing_metadata)(program, schedule)
@@ -96,7 +77,7 @@ class RunnerTest(unittest.TestCase):
             ("exec sleep 999", 1, "hang"),
         ):
             broken = Driver(["sh", "-c", f"read line; echo; {script}"], waits)
-            comparison = Comparison(broken, Alternation(broken, broken, self.image), "no kind")
+            comparison = Comparison(broken, broken, "no kind")
             (found,) = comparison.differences(NOISY)
             self.assertIn(failure, (found.previous, found.current))
             self.assertFalse(comparison.is_race(found))

@@ -7,25 +7,6 @@
 namespace oncelog::driver {
 namespace {
 
-/// A template, so that the driver also builds against a release that lacks a field.
-template <class Options>
-Options compaction_options_of(Step& step) {
-  Options options{.only_if_due = step.flag("only_if_due")};
-  [[maybe_unused]] const bool drops = step.flag("drop_undecodable");
-  if constexpr (requires { options.drop_undecodable; }) options.drop_undecodable = drops;
-  return options;
-}
-
-/// Likewise for a function.
-template <class AnyLog>
-void give_tiering_consent(AnyLog& log, Step& step) {
-  [[maybe_unused]] const Offset log_start = step.get("log_start", kNoOffset);
-  [[maybe_unused]] const int switch_serial = step.get("switch_serial", 0);
-  [[maybe_unused]] const int awaited_serial = step.get("awaited_serial", 0);
-  if constexpr (requires { log.set_tiering_consent({}); })
-    log.set_tiering_consent({log_start, switch_serial, awaited_serial});
-}
-
 void scrub_log(Process& process, Step& step) {
   ScrubOptions options{.from = step.get("from", 0)};
   if (step.flag("on_read")) options.on_read = [](std::int64_t) { return true; };
@@ -76,7 +57,9 @@ void add_log_calls(Calls& calls) {
     process.log(step)->pause_uploads(step.flag("is_paused"));
   };
   calls["Log.set_tiering_consent"] = [](Process& process, Step& step) {
-    give_tiering_consent(*process.log(step), step);
+    process.log(step)->set_tiering_consent({step.get("log_start", kNoOffset),
+                                            step.get("switch_serial", 0),
+                                            step.get("awaited_serial", 0)});
   };
   calls["Log.remote_state"] = [](Process& process, Step& step) {
     const RemoteState state = process.log(step)->remote_state();
@@ -93,7 +76,9 @@ void add_log_calls(Calls& calls) {
   };
   calls["Log.scrub"] = scrub_log;
   calls["Log.compact"] = [](Process& process, Step& step) {
-    process.out.result(process.log(step)->compact(compaction_options_of<CompactionOptions>(step)));
+    const CompactionOptions options{.only_if_due = step.flag("only_if_due"),
+                                    .drop_undecodable = step.flag("drop_undecodable")};
+    process.out.result(process.log(step)->compact(options));
   };
   calls["Log.set_high_watermark"] = [](Process& process, Step& step) {
     const Offset offset = process.offset(step, step.partition());

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 
 #include <oncelog/fault_io.h>
 #include <oncelog/sim.h>
@@ -31,10 +30,6 @@ class Machine {
   bool is_full() const { return is_full_; }
   SimDisk& disk() { return *disk_; }
   const std::shared_ptr<SimBucket>& bucket() const { return bucket_; }
-
-  /// Hands the state to the driver of another release, through a real file.
-  void save(const std::string& image);
-  void load(const std::string& image);
 
  private:
   std::uint64_t schedule_;

@@ -53,7 +53,7 @@ bool run_program(const Calls& calls, std::uint64_t schedule,
       return false;
     }
     std::cout << out.take() << '\n' << std::flush;  // a crash is attributed to the next step
-    if (!line.starts_with("load ")) machine.advance(1);
+    machine.advance(1);
   }
   process.kill();
   std::cout << '\n' << std::flush;

@@ -45,6 +45,16 @@ void store_consumer_group(Process& process, Step& step) {
       step, [&](auto... done) { return process.offsets().store_consumer_group(change, done...); });
 }
 
+/// In a release without `expire_by_topic`, `expire` decides for each topic.
+template <class AnyOffsetStore, class... Arguments>
+auto expire_by_topic(AnyOffsetStore& offsets, const Arguments&... arguments) {
+  if constexpr (requires { offsets.expire_by_topic(arguments...); }) {
+    return offsets.expire_by_topic(arguments...);
+  } else {
+    return offsets.expire(arguments...);
+  }
+}
+
 void list_other_groups(Process& process, Step& step) {
   const auto groups = process.offsets().other_groups(step.get("index", 0));
   process.out.result(groups.status());
@@ -92,15 +102,16 @@ void add_offset_calls(Calls& calls) {
   };
   calls["OffsetStore.expire"] = [](Process& process, Step& step) {
     const std::string used = step.text("in_use");
-    process.out.result(
-        process.offsets().expire([&](const std::string& group) { return group == used; }));
+    // Depending on the release, a topic follows the group.
+    const auto in_use = [&](const std::string& group, const auto&...) { return group == used; };
+    process.out.result(process.offsets().expire(in_use));
   };
   calls["OffsetStore.expire_by_topic"] = [](Process& process, Step& step) {
     const auto in_use = [used = step.text("in_use")](const std::string&, const std::string& topic) {
       return topic == used;
     };
     process.either_form(
-        step, [&](auto... done) { return process.offsets().expire_by_topic(in_use, done...); });
+        step, [&](auto... done) { return expire_by_topic(process.offsets(), in_use, done...); });
   };
   calls["OffsetStore.store_group"] = store_classic_group;
   calls["OffsetStore.store_consumer_group"] = store_consumer_group;

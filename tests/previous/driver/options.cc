@@ -40,6 +40,7 @@ void read_fields(Step& step, FetchRequest& options) {
   step.read("file_ranges_only", options.file_ranges_only);
   step.read("range_check", options.range_check);
   step.read("verify_epochs", options.verify_epochs);
+  step.read("convert_legacy", options.convert_legacy);
 }
 
 void read_fields(Step& step, GroupMember& options) {
@@ -171,7 +172,6 @@ void read_fields(Step& step, StoreOptions& options) {
   step.read("node_id", options.node_id);
   step.read("commit", options.commit);
   step.read("journal_bytes_max", options.journal_bytes_max);
-  step.read("journal_logs_min", options.journal_logs_min);
   step.read("reserve_bytes", options.reserve_bytes);
   step.read("maintenance", options.maintenance);
   step.read("shards_per_directory", options.shards_per_directory);

@@ -12,14 +12,11 @@
 
 #include <oncelog/consumer.h>
 #include <oncelog/producer.h>
+#include <oncelog/table.h>
 
 #include "tests/previous/driver/machine.h"
 #include "tests/previous/driver/observations.h"
 #include "tests/previous/driver/step.h"
-
-namespace oncelog {
-class Table;
-}
 
 namespace oncelog::driver {
 

@@ -85,6 +85,9 @@ Isolation isolation_of(Step& step) {
 void add_record_calls(Calls& calls) {
   calls["Log.append"] = append_batch;
   calls["append_marker"] = append_marker;
+  calls["Log.note_refusal"] = [](Process& process, Step& step) {
+    process.log(step)->note_refusal(identity_of(step), step.get("sequence", 0));
+  };
   calls["Log.start_verification"] = [](Process& process, Step& step) {
     const ProducerIdentity producer = identity_of(step);
     const auto guard = process.log(step)->start_verification(

@@ -52,6 +52,12 @@ void expire_replayed_producers(Process& process) {
     process.out.add(instance("expiry", log->name()), log->expire_producers().status());
 }
 
+/// A release without this field always batches.
+template <class AnyBackend>
+void enable_batching(AnyBackend& backend) {
+  if constexpr (requires { backend.batching_producers; }) backend.batching_producers = true;
+}
+
 void open_backend(Process& process, Step& step) {
   const StoreOptions options = store_options_of(process, step);
   const bool is_clean = was_closed(process.machine, options);
@@ -59,9 +65,10 @@ void open_backend(Process& process, Step& step) {
       Backend::open(options, topics_of(step),
                     {options_of<OffsetStoreOptions>(step), options_of<CoordinatorOptions>(step)});
   process.out.result(opened.status());
-  if (opened.ok()) process.backend = *opened;
-  step.read("batching_producers", process.backend.batching_producers);
-  if (opened.ok() && !is_clean) expire_replayed_producers(process);
+  if (!opened.ok()) return;
+  process.backend = *opened;
+  enable_batching(process.backend);
+  if (!is_clean) expire_replayed_producers(process);
 }
 
 /// Opens the store and its logs without a list of topics, as a broker or a command does.
@@ -73,6 +80,7 @@ void open_store(Process& process, Step& step) {
   process.out.result(opened.status());
   if (!opened.ok()) return;
   process.backend.store = *opened;
+  enable_batching(process.backend);
   process.out.add("first_log", process.store().open_log_with({"a", 0}, log_options).status());
   for (const LogSummary& log : process.store().logs()) {
     if (log.open || log.name.topic.starts_with("__")) continue;

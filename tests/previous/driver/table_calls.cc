@@ -3,10 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "tests/previous/driver/calls.h"
-
-#if __has_include(<oncelog/table.h>)
 #include <oncelog/table.h>
+
+#include "tests/previous/driver/calls.h"
 
 namespace oncelog::driver {
 namespace {
@@ -67,6 +66,3 @@ void add_table_calls(Calls& calls) {
 }
 
 }  // namespace oncelog::driver
-#else
-void oncelog::driver::add_table_calls(Calls&) {}  // a release before 0.1.8
-#endif

@@ -108,12 +108,7 @@ void add_world_calls(Calls& calls) {
     process.machine.set_full(false);
     process.finish_background_work();
   };
-  calls["exit"] = [](Process& process, Step& step) {
-    step.text("next");  // the runner chooses the next release
-    process.kill();
-  };
-  calls["save"] = [](Process& process, Step& step) { process.machine.save(step.text("image")); };
-  calls["load"] = [](Process& process, Step& step) { process.machine.load(step.text("image")); };
+  calls["exit"] = [](Process& process, Step&) { process.kill(); };
 }
 
 }  // namespace oncelog::driver
