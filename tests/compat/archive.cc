@@ -1,0 +1,74 @@
+// The checks that all archives get from the oncelog program.
+#include "tests/compat/archive.h"
+
+#include <cstdlib>
+#include <set>
+#include <stdexcept>
+
+#include "tests/source_dir.h"
+#include "tests/tools/run_program.h"
+
+namespace oncelog::compat {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The directories that contain an entry with this name.
+std::set<std::string> directories_with(const std::string& name) {
+  std::set<std::string> found;
+  for (const fs::directory_entry& entry : fs::recursive_directory_iterator(".")) {
+    if (entry.path().filename() == name)
+      found.insert(entry.path().parent_path().lexically_normal().string());
+  }
+  return found;
+}
+
+/// The records of the logs that have a journal, and that no test moves or extends.
+std::string journaled_records() {
+  std::set<std::string> partitions{"journal/orders-0", "tiered-journal/orders-0"};
+  for (const std::string name : {"orders-1", "orders-2", "orders-3"}) {
+    for (const std::string& data_dir : directories_with(name)) {
+      if (data_dir.starts_with("move-")) partitions.insert(data_dir + '/' + name);
+    }
+  }
+  std::string records;
+  for (const std::string& partition : partitions) {
+    if (!fs::exists(partition)) continue;
+    const tools::ProgramRun run = tools::run_program("consume " + partition + " --offsets");
+    EXPECT_EQ(run.exit_code, 0) << partition << ": " << run.errors;
+    records += run.out;
+  }
+  return records;
+}
+
+void expect_all_verified() {
+  std::string command = "verify";
+  for (const std::string& data_dir : directories_with("meta.properties"))
+    command += ' ' + data_dir;
+  const tools::ProgramRun run = tools::run_program(command);
+  EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
+}
+
+}  // namespace
+
+void Compatibility::unpack(const std::string& release) {
+  fs::current_path(scratch_.path());
+  fs::create_symlink(fs::path(ONCELOG_SOURCE_DIR) / "tests/compat" / release / "data.tar.gz",
+                     "data.tar.gz");
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no store is open
+  if (std::system("tar --no-same-owner -xzf data.tar.gz") != 0)
+    throw std::runtime_error("cannot unpack the archive of release " + release);
+  records_before_replay_ = journaled_records();
+  EXPECT_NE(records_before_replay_, "");
+}
+
+void Compatibility::TearDown() {
+  if (!HasFailure()) {
+    fs::current_path(scratch_.path());
+    EXPECT_EQ(journaled_records(), records_before_replay_);
+    expect_all_verified();
+  }
+  fs::current_path(original_directory_);
+}
+
+}  // namespace oncelog::compat
