@@ -11,7 +11,20 @@ from program import parse_program
 from rules import Rule, has_steps, rule_for, uncited
 
 # `STEPS | OBSERVATION | PREVIOUS | CURRENT`, and replacements that each make it undeclared.
-EXAMPLES: dict[str, list[tuple[str, str]]] = {}
+EXAMPLES: dict[str, list[tuple[str, str]]] = {
+    "Store.open preset=application;Log.append timestamp_ms=60000;Log.close;observe"
+    " | log[a-0].tiers | 1/-1 | 0/-1": [
+        (" preset=application", ""),
+        ("=60000", "=-1000"),
+        ("Log.close;", ""),
+        ("1/-1 | 0/-1", "0/-1 | 1/-1"),
+    ],
+    "Store.open preset=application;Log.append timestamp_ms=60000;wait;observe"
+    " | log[a-0].committed | 1/v | 0/v 1/v": [
+        ("1/v | 0/v 1/v", "0/v 1/v | 1/v"),
+        ("0/v 1/v", "0/v 1/w"),
+    ],
+}
 
 
 def difference(example: str) -> Difference:
