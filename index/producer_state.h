@@ -141,7 +141,7 @@ class ProducerState {
   /// Keeps unused guards across a reload of the log, so that producers are unaffected by it.
   void inherit_guards(const ProducerState& before) { verifications_ = before.verifications_; }
   /// For a reload after a failed write: notes the open transactions of `before` that have lost all
-  /// their batches. An append that was verified meanwhile has no guard, and is told to retry.
+  /// their batches. An append that was verified meanwhile has no guard, and gets a retriable error.
   void note_dropped_transactions(const ProducerState& before);
   /// The result of `apply`: the .txnindex entries to write, in order, one per aborted transaction.
   struct Applied {

@@ -79,6 +79,29 @@ TEST(TieredRetentionByAge, KeepsANewRecordWithoutAPastTimestampWhileOnlyTheJourn
   }
 }
 
+TEST(TieredRetentionByAge, DeletesAnIdleRecordWithoutATimestampThatNoBackgroundWorkWrites) {
+  constexpr std::int64_t kRetentionMs = 3'600'000;
+  for (const bool is_tiered : {true, false}) {
+    LogOptions options = tiered_options();
+    options.remote_storage_enable = is_tiered;
+    options.retention_ms = kRetentionMs;
+    TieredNode node(std::make_shared<SimBucket>(), options);
+    node.machine.options().commit = CommitStrategy::kSharedJournal;
+    node.machine.options().background = false;
+    ASSERT_OK(node.reopen());
+    ASSERT_OK(node.log->sync_remote());
+    node.append("idle", kNoTimestamp);
+    const auto start_after_a_period = [&] {
+      node.machine.io().clock().advance_ms(kRetentionMs + 1);
+      EXPECT_OK(node.log->apply_retention());
+      return node.log->offsets().log_start;
+    };
+
+    EXPECT_EQ(start_after_a_period(), 0) << "the roll writes the file, which dates the record";
+    EXPECT_EQ(start_after_a_period(), 1) << is_tiered;
+  }
+}
+
 TEST_F(TieredRetention, KeepsTheSegmentsIfTheManifestIsLost) {
   bucket_->write(kManifestKey, std::nullopt);
 

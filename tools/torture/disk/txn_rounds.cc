@@ -37,7 +37,8 @@ std::vector<std::string> write_transactions(const std::string& directory, std::u
   run.steps = static_cast<int>(operations_of(seed) / 2);
   std::vector<std::string> violations;
   for (const auto& failure : run_txns(run, host, history).violations)
-    violations.push_back(failure.violation.what);
+    violations.push_back(std::string(to_string(failure.violation.invariant)) + ": " +
+                         failure.violation.what);
   return violations;
 }
 

@@ -329,8 +329,9 @@ plant(txn/log/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/log/maintenance/retention.cc
-  [[if (segment.unwritten_tail() != nullptr) return false;]]
-  [[if (segment.unwritten_tail() != nullptr && !is_planted("tail-dated-by-file")) return false;]])
+  [[const bool is_timed = newest >= 0 && newest <= env_.clock->wall_ms();]]
+  [[const bool is_timed =
+      (newest >= 0 && newest <= env_.clock->wall_ms()) || is_planted("tail-dated-by-file");]])
 
 plant(txn/client/producer_session.cc
   [[if (is_repeated) {]]

@@ -223,7 +223,6 @@ void back_up(Node& node, std::size_t log, sim::Random& random) {
   if (!is_copied || node.swarm.is_internal(log)) return;
   allow_later_state(node, log, copy, *end);
   require_end(copy, *end);
-  backup.local_start = handle.offsets().local_start;
   if (node.has_file_faults()) {
     if (!node.is_disturbed() && !operation.was_truncated())
       check_backup_opens(node, backup, random);

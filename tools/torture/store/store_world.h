@@ -74,7 +74,6 @@ struct Backup {
   std::map<std::size_t, NameModel> logs = {};
   std::vector<std::size_t> restorable = {};         ///< the logs without an open transaction
   std::map<std::string, std::uint64_t> files = {};  ///< hashes, once the backup is complete
-  Offset local_start = 0;  ///< in the backup of one log, that of its source when the copy ended
 };
 
 struct KnownFiles {

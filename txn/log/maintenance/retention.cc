@@ -121,7 +121,16 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       copy_(copy),
       producers_(log, derived_files, writer, checkpoints) {}
 
+/// Batches that are only in the journal have not changed the time of their segment's file yet.
 bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) const {
+  const TimestampMs newest = segment.largest_timestamp();
+  const bool is_timed = newest >= 0 && newest <= env_.clock->wall_ms();
+  if (!is_timed && segment.unwritten_tail() != nullptr) return false;
+  return looks_expired(segment, age_max_ms);
+}
+
+/// Enough for a roll, which deletes nothing and writes the segment's batches to its file.
+bool Retention::looks_expired(const LogSegment& segment, std::int64_t age_max_ms) const {
   if (age_max_ms < 0) return false;
   const TimestampMs now_ms = env_.clock->wall_ms();
   TimestampMs newest = segment.largest_timestamp();
@@ -129,8 +138,6 @@ bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) c
     // No timestamp, or one in the future: use the file's modification time, so that the segment
     // still expires.
     env_.shard->metrics().count_untimed_segment();
-    // Batches that are only in the journal have not changed that time yet.
-    if (segment.unwritten_tail() != nullptr) return false;
     const Result<FileStat> stat = env_.files->stat(segment.path(".log"));
     if (!stat.ok()) return false;
     newest = stat->modified_ms;
@@ -252,10 +259,10 @@ bool Retention::should_roll_expired(bool are_others_deletable) const {
   const std::int64_t age_ms = copy_.local_limits().age_ms;
   if (copy_.is_tiered()) {
     const std::int64_t segment_ms = metadata_.options().segment_ms;
-    return is_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
+    return looks_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
   }
   return are_others_deletable && active.next_offset() <= expirable_end(segments_, writer_) &&
-         is_expired(active, age_ms);
+         looks_expired(active, age_ms);
 }
 
 /// REQUIRES: the log is open and tiered.

@@ -76,6 +76,7 @@ class Retention {
 
  private:
   bool is_expired(const LogSegment& segment, std::int64_t age_max_ms) const;
+  bool looks_expired(const LogSegment& segment, std::int64_t age_max_ms) const;
   bool has_deleted_segments() const;
   bool should_roll_deleted() const;
   Offset deletable_end() const;

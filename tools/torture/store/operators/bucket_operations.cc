@@ -5,9 +5,12 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
 
+#include "index/text_files.h"
 #include "storage/segment/file_names.h"
 #include "tools/torture/store/steps.h"
+#include "txn/datadir/checkpoint_file.h"
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/manifest_file.h"
 
@@ -136,13 +139,21 @@ std::set<Offset> batches_under(const SimDisk& disk, const std::string& part,
   return offsets;
 }
 
+/// The local start offset that the backup has stored for the log.
+Offset local_start_in(const SimDisk& disk, const Backup& backup, std::size_t log) {
+  const auto bytes = disk.read_file(backup.path + '/' + std::string(kLogStartFile));
+  if (!bytes.ok()) return kNoOffset;
+  const std::string_view text(reinterpret_cast<const char*>(bytes->data()), bytes->size());
+  return offset_in(decode_offset_checkpoint(text).value(), name_of_log(log));
+}
+
 /// The backup's local records that the bucket has deleted since must be in a stray directory. Local
 /// retention has deleted those below its local start, even if their segments were still copied.
 void check_set_aside(Node& node, std::size_t log, const Backup& backup, Offset bucket_start) {
   const std::string name = '/' + to_string(name_of_log(log));
   const SimDisk& disk = node.machine.disk();
-  const Offset start =
-      std::max(History(backup.logs.at(log).candidates.back()).deletable_end(), backup.local_start);
+  const Offset start = std::max(History(backup.logs.at(log).candidates.back()).deletable_end(),
+                                local_start_in(disk, backup, log));
   const std::set<Offset> kept = batches_under(disk, name + '.', "-stray");
   for (const Offset offset : batches_under(disk, backup.path + '/', name)) {
     if (offset < start || offset >= bucket_start) continue;
