@@ -21,7 +21,7 @@
 #include "tools/common/metadata/member_file.h"
 #include "tools/common/metadata/topic_file.h"
 #include "txn/datadir/catalog_file.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 

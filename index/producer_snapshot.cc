@@ -6,9 +6,9 @@
 #include <string>
 
 #include "index/damaged.h"
-#include "index/derived_file.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/endian.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

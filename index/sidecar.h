@@ -23,10 +23,10 @@
 #include "index/recent_batches.h"
 #include "index/txn_index.h"
 #include "storage/base/xxh3.h"
+#include "storage/internal/own_files.h"
 
 namespace oncelog {
 
-inline constexpr std::string_view kSidecarFile = "oncelog.sidecar";
 /// The `unsynced_bytes_max` of a log that acknowledges before it syncs.
 inline constexpr std::int64_t kUnsyncedUnlimited = -1;
 

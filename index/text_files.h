@@ -14,14 +14,14 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog {
 
 inline constexpr std::string_view kRecoveryPointFile = "recovery-point-offset-checkpoint";
 inline constexpr std::string_view kLogStartFile = "log-start-offset-checkpoint";
 inline constexpr std::string_view kHighWatermarkFile = "replication-offset-checkpoint";
 inline constexpr std::string_view kCleanerFile = "cleaner-offset-checkpoint";
-/// Not a text file: the local copy of a tiered log's manifest.
-inline constexpr std::string_view kManifestCopyFile = "oncelog.manifest";
 inline constexpr std::string_view kCleanShutdownFile = ".kafka_cleanshutdown";
 inline constexpr std::string_view kMetaPropertiesFile = "meta.properties";
 inline constexpr std::string_view kLockFile = ".lock";

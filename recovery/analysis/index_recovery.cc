@@ -49,12 +49,12 @@
 #include <algorithm>
 #include <array>
 
-#include "index/derived_file.h"
 #include "index/sidecar_file.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

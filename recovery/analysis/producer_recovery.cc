@@ -14,11 +14,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/rebuilt_transactions.h"
 #include "recovery/analysis/rewind.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

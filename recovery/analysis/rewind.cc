@@ -32,15 +32,16 @@
 #include <utility>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/rebuilt_transactions.h"
 #include "recovery/analysis/removed_batches.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
+#include "recovery/plan/deleted_gap.h"
 #include "recovery/plan/sidecar_match.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -187,8 +188,7 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
   begin_replay(options_.now_ms, first > 0);
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
-    // A crash may have brought deleted segments back, without the markers that followed them.
-    if (i > first && base > end_offset_of(segments_[i - 1]) && base <= source_.state.log_start)
+    if (i > first && is_deleted_gap(end_offset_of(segments_[i - 1]), base, source_.state.log_start))
       replay_->forget();
     build_.emplace(base, index_options());
     aborted_.clear();

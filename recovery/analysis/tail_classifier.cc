@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "recovery/analysis/analyse_names.h"
+#include "recovery/plan/deleted_gap.h"
 #include "recovery/plan/intact_batch.h"
 #include "recovery/plan/verdict.h"
 #include "storage/base/assert.h"
@@ -117,7 +118,8 @@ Result<TailClassifier::Resume> TailClassifier::classify_chain_end(std::size_t i,
         successor > findings.sidecar->active.offset) {
       plan_.sidecar.must_be_removed = true;
     }
-    if (successor <= plan_.checkpointed.log_start.value_or(0)) {
+    if (is_deleted_gap(scanner.next_offset(), successor,
+                       plan_.checkpointed.log_start.value_or(0))) {
       plan_.deleted_below = successor;
       return Resume{Next::kAfterDeletedGap, 0};
     }

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

@@ -8,7 +8,6 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
 #include "recovery/apply/split.h"
@@ -20,6 +19,7 @@
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/io/disk_share.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

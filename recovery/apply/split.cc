@@ -1,8 +1,8 @@
 // Splits a segment file.
 #include "recovery/apply/split.h"
 
-#include "index/derived_file.h"
 #include "storage/segment/copy_bytes.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

@@ -6,8 +6,8 @@
 #include <span>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "storage/segment/copy_bytes.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

@@ -1,11 +1,11 @@
 // Copy-on-write for segment files.
 #include "recovery/apply/writable_segment.h"
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/io/clone_file.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/copy_bytes.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

@@ -2,7 +2,7 @@
 //
 // A segment can share its inode with a hard-linked backup, and its pages with a socket. It is then
 // replaced by a copy, atomically and durably, and the copy is changed. Indexes and other derived
-// files are never changed in place (index/derived_file.h).
+// files are never changed in place (storage/segment/derived_file.h).
 //
 // THREADS  any; one call per file at a time; calls block.
 #pragma once

@@ -7,7 +7,7 @@
 
 #include "index/text_files.h"
 #include "recovery/inspect/journal_index.h"
-#include "recovery/inspect/transaction_guard_name.h"
+#include "storage/internal/own_files.h"
 #include "storage/journal/journal_file.h"
 #include "storage/segment/file_names.h"
 

@@ -8,9 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "oncelog/file_overlay.h"
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
+
+#include "storage/internal/file_overlay.h"
 
 namespace oncelog {
 

@@ -9,18 +9,17 @@
 #include <memory>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/table_marks.h"
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
+#include "storage/internal/own_files.h"
 #include "storage/journal/journal_loss.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
 namespace {
-
-constexpr std::string_view kLossFilePrefix = "oncelog-lost-";
 
 std::string loss_file_name(Offset first, Offset last) {
   return std::string(kLossFilePrefix) + std::to_string(first) + '-' + std::to_string(last);

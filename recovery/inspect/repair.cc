@@ -8,9 +8,9 @@
 #include <string_view>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "recovery/analysis/analysis.h"
 #include "recovery/inspect/recorded_loss.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

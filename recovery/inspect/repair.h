@@ -13,8 +13,8 @@
 #include "oncelog/result.h"
 
 #include "index/text_files.h"
-#include "recovery/inspect/name_fixes.h"
 #include "recovery/inspect/verify.h"
+#include "recovery/legacy/name_fixes.h"
 #include "recovery/plan/recover.h"
 
 namespace oncelog {

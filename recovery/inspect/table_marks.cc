@@ -5,15 +5,14 @@
 #include <charconv>
 #include <memory>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/message_text.h"
+#include "storage/internal/own_files.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {
-
-constexpr std::string_view kTableStartPrefix = "oncelog-table-start-";
 
 std::string table_start_name(Offset start) {
   return std::string(kTableStartPrefix) + std::to_string(start);

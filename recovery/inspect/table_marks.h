@@ -16,11 +16,11 @@
 #include "oncelog/file_system.h"
 #include "oncelog/recorded_loss.h"
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog {
 
 struct RecoveryPlan;
-
-inline constexpr std::string_view kRecreatedFile = "oncelog-recreated";
 
 struct TableMarks {
   static TableMarks among(std::span<const DirEntry> entries);

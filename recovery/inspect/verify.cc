@@ -6,18 +6,18 @@
 #include <optional>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
 #include "recovery/inspect/committed_loss.h"
-#include "recovery/inspect/name_fixes.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/segment_survey.h"
 #include "recovery/inspect/snapshot_check.h"
 #include "recovery/inspect/table_marks.h"
 #include "recovery/inspect/verify_batch.h"
 #include "recovery/inspect/verify_file.h"
+#include "recovery/legacy/name_fixes.h"
 #include "storage/base/message_text.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

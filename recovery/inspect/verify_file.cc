@@ -8,12 +8,12 @@
 #include <map>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/index_recovery.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/inspect/verify_batch.h"
 #include "storage/format/legacy_batch.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

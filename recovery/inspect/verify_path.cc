@@ -3,11 +3,11 @@
 #include <string>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/verify.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 

@@ -41,7 +41,6 @@
 #include <optional>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/apply/writable_segment.h"
 #include "recovery/journal/entry_fit.h"
@@ -50,6 +49,7 @@
 #include "storage/format/batch_header.h"
 #include "storage/io/device_calls.h"
 #include "storage/journal/journal_reader.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 

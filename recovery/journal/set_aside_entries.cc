@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/apply/truncate.h"
 #include "storage/format/batch_header.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

@@ -1,9 +1,9 @@
 // Reads one partition's entries in the data directory's checkpoint files.
 #include "oncelog/partition_directory.h"
 
-#include "index/derived_file.h"
 #include "recovery/plan/decoded_files.h"
 #include "recovery/plan/recover.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

@@ -10,8 +10,8 @@
 #include <map>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

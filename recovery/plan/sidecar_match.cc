@@ -39,12 +39,12 @@
 #include <array>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/offset_index.h"
 #include "index/time_index.h"
 #include "recovery/plan/index_check.h"
 #include "storage/base/unknown_version.h"
 #include "storage/format/batch_header.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/segment_scanner.h"
 
 namespace oncelog {

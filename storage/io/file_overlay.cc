@@ -1,5 +1,5 @@
 // The extents of an overlay, and the storage of their bytes.
-#include "oncelog/file_overlay.h"
+#include "storage/internal/file_overlay.h"
 
 #include <algorithm>
 #include <iterator>

@@ -19,14 +19,9 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog {
-
-/// The file name in the data directory.
-inline constexpr std::string_view kJournalFile = "oncelog.journal";
-
-/// An empty directory next to each journal. Kafka refuses to start on a data directory that has a
-/// subdirectory which is not a partition, and prints its name.
-inline constexpr std::string_view kJournalGuard = "run_oncelog_recover_first";
 
 /// The unit of page cache writeback, and the most that a device can tear.
 inline constexpr std::int64_t kJournalBlockBytes = 4096;

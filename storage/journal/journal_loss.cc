@@ -6,10 +6,10 @@
 #include <cstddef>
 #include <memory>
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog {
 namespace {
-
-constexpr std::string_view kPrefix = "oncelog-lost-journal-";
 
 struct CauseText {
   std::string_view suffix;
@@ -23,7 +23,7 @@ constexpr std::array<CauseText, 3> kCauses{{
 }};
 
 std::string file_name_of(const JournalLoss& loss) {
-  return std::string(kPrefix) + std::to_string(loss.number) + '-' +
+  return std::string(kJournalLossPrefix) + std::to_string(loss.number) + '-' +
          std::to_string(loss.generation) +
          std::string(kCauses.at(static_cast<std::size_t>(loss.cause)).suffix);
 }
@@ -36,10 +36,10 @@ std::string to_string(const JournalLoss& loss) {
 }
 
 std::optional<JournalLoss> parse_journal_loss(std::string_view name) {
-  if (!name.starts_with(kPrefix)) return std::nullopt;
+  if (!name.starts_with(kJournalLossPrefix)) return std::nullopt;
   const char* const end = name.data() + name.size();
   JournalLoss loss;
-  std::from_chars(name.data() + kPrefix.size(), end, loss.number);
+  std::from_chars(name.data() + kJournalLossPrefix.size(), end, loss.number);
   std::from_chars(name.data() + name.rfind('-') + 1, end, loss.generation);
   for (std::size_t i = 0; i < kCauses.size(); ++i) {
     loss.cause = static_cast<JournalLoss::Cause>(i);

@@ -6,12 +6,12 @@
 #include <charconv>
 
 #include "storage/base/assert.h"
+#include "storage/internal/own_files.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::size_t kOffsetDigits = 20;
-constexpr std::string_view kDamagedPrefix = "oncelog-damaged-";
 constexpr std::array<FileKind, 5> kKinds{FileKind::kLog, FileKind::kOffsetIndex,
                                          FileKind::kTimeIndex, FileKind::kTxnIndex,
                                          FileKind::kSnapshot};

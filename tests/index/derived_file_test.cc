@@ -1,5 +1,5 @@
 // Replacing a file is all or nothing, over every failing call and every crash.
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 
 #include <cerrno>
 #include <memory>

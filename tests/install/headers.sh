@@ -28,9 +28,9 @@ compile() {
 check_stability() {
   local path
   for path in "$prefix"/include/oncelog/{,c/}*.h; do
-    [[ $(sed -n '/^#pragma once/q; s,^// STABILITY  ,,p' "$path") =~ ^(stable|preview|internal)$ ]] ||
+    [[ $(sed -n '/^#pragma once/q; s,^// STABILITY  ,,p' "$path") =~ ^(stable|preview)$ ]] ||
       fail "${path#"$prefix"/include/} needs one line '// STABILITY  WORD' in its first comment," \
-        "with stable, preview or internal"
+        "with stable or preview"
   done
 }
 

@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog::test {

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "oncelog/bucket_ownership.h"
-#include "oncelog/startup.h"
 
 #include "storage/base/assert.h"
 #include "tools/broker/cluster/member.h"
@@ -27,6 +26,7 @@
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::tools::broker {
 namespace {

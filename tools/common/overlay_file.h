@@ -8,8 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "oncelog/file_overlay.h"
 #include "oncelog/file_system.h"
+
+#include "storage/internal/file_overlay.h"
 
 namespace oncelog::tools {
 

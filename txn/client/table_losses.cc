@@ -8,7 +8,7 @@
 
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/table_marks.h"
-#include "txn/log/state/listed_settings.h"
+#include "txn/log/settings/listed_settings.h"
 #include "txn/shard/shard_calls.h"
 
 namespace oncelog {

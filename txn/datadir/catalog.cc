@@ -5,8 +5,8 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

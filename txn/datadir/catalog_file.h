@@ -18,10 +18,9 @@
 #include "oncelog/types.h"
 
 #include "index/text_files.h"
+#include "storage/internal/own_files.h"
 
 namespace oncelog {
-
-inline constexpr std::string_view kCatalogFile = "oncelog.catalog";
 
 /// Identifies a data directory wherever it is mounted: 22 characters of URL-safe base64.
 using DirectoryId = std::string;

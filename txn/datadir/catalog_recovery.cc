@@ -36,7 +36,7 @@
 #include "recovery/journal/journal_target.h"
 #include "storage/base/assert.h"
 #include "storage/io/shortage.h"
-#include "txn/datadir/legacy_move_markers.h"
+#include "txn/datadir/legacy/move_markers.h"
 
 namespace oncelog {
 

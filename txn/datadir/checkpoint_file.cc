@@ -7,8 +7,8 @@
 
 #include "oncelog/state_file.h"
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

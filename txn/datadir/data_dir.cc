@@ -8,13 +8,13 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/base/unique_number.h"
 #include "storage/base/xxh3.h"
 #include "storage/journal/journal_file.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

@@ -20,6 +20,7 @@
 #include "index/text_files.h"
 #include "recovery/journal/journal_replay.h"
 #include "recovery/plan/recover.h"
+#include "storage/internal/own_files.h"
 #include "storage/scheduler/io_scheduler.h"
 #include "txn/datadir/checkpoint_file.h"
 #include "txn/datadir/replayed_journal.h"
@@ -211,10 +212,10 @@ class DataDir {
   Checkpoint cleaned_to_{kCleanerFile};
   bool writes_copies_ = false;
   /// The highest so far.
-  Checkpoint log_starts_copy_{"oncelog.log-starts", Checkpoint::Layout::kStateFile};
+  Checkpoint log_starts_copy_{kLogStartsCopyFile, Checkpoint::Layout::kStateFile};
   OffsetCheckpoint uncopied_log_starts_;  // of unopened logs, if the copy was missing or invalid
-  Checkpoint high_watermarks_copy_{"oncelog.high-watermarks", Checkpoint::Layout::kStateFile};
-  Checkpoint cleaned_to_copy_{"oncelog.cleaner-offsets", Checkpoint::Layout::kStateFile};
+  Checkpoint high_watermarks_copy_{kHighWatermarksCopyFile, Checkpoint::Layout::kStateFile};
+  Checkpoint cleaned_to_copy_{kCleanerOffsetsCopyFile, Checkpoint::Layout::kStateFile};
 };
 
 }  // namespace oncelog

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/io/disk_share.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

@@ -5,9 +5,9 @@
 #include <span>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
 #include "storage/io/disk_share.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 

@@ -10,10 +10,10 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/base/endian.h"
 #include "storage/io/held_space.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

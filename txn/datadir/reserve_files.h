@@ -16,10 +16,9 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
-namespace oncelog {
+#include "storage/internal/own_files.h"
 
-/// The prefix of all names, and the name of the single file of releases up to 0.1.4.
-inline constexpr std::string_view kReserveFile = "oncelog.reserve";
+namespace oncelog {
 
 class ReserveFiles {
  public:

@@ -10,12 +10,13 @@
 
 #include "oncelog/state_file.h"
 
-#include "index/derived_file.h"
 #include "storage/base/unknown_version.h"
+#include "storage/internal/own_files.h"
 #include "storage/journal/journal_format.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/catalog_file.h"
-#include "txn/datadir/legacy_move_markers.h"
+#include "txn/datadir/legacy/move_markers.h"
 
 namespace oncelog {
 namespace {
@@ -36,10 +37,10 @@ Status check_state_versions(FileSystem& files, const std::string& data_dir,
                             const std::vector<DirEntry>& entries) {
   for (const DirEntry& entry : entries) {
     const std::string& name = entry.name;
-    if (entry.type != FileType::kRegular || !name.starts_with("oncelog.") || name == kCatalogFile ||
-        name.starts_with(kJournalFile) || name.starts_with(kTempPrefix) ||
-        name.starts_with("oncelog.reserve"))
-      continue;
+    if (entry.type != FileType::kRegular || !name.starts_with("oncelog.")) continue;
+    // A file that this release does not know may be a state file of a later one.
+    const OwnFile* const own = find_own_file(name);
+    if (own != nullptr && own->content != OwnFile::Content::kState) continue;
     const StateFile file{.name = name};
     if (!starts_with_other_version(files, file.path_in(data_dir))) continue;
     const Result<StateText> text = file.load(files, data_dir);

@@ -3,25 +3,27 @@
 
 #include <algorithm>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog {
 
-inline constexpr const char* kUnfinishedCopyFile = "/oncelog.restore";
+inline std::string unfinished_copy_path(const std::string& data_dir) {
+  return data_dir + '/' + std::string(kUnfinishedCopyFile);
+}
 
 /// Such a directory lacks logs, and a program would create them again, empty.
 inline Status refuse_unfinished_copy(const std::string& data_dir,
                                      const std::vector<DirEntry>& entries) {
-  const std::string_view name = std::string_view(kUnfinishedCopyFile).substr(1);
-  if (std::ranges::count(entries, name, &DirEntry::name) == 0) return {};
+  if (std::ranges::count(entries, kUnfinishedCopyFile, &DirEntry::name) == 0) return {};
   return make_error(ErrorCode::kPolicyViolation,
                     "the backup or restore into this directory is unfinished; repeat the backup "
                     "into an empty directory, or run `oncelog remote restore` again")
-      .at(data_dir + kUnfinishedCopyFile);
+      .at(unfinished_copy_path(data_dir));
 }
 
 }  // namespace oncelog

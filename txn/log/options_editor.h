@@ -5,7 +5,7 @@
 
 #include "oncelog/log.h"
 
-#include "txn/log/state/settings_rules.h"
+#include "txn/log/settings/settings_rules.h"
 
 namespace oncelog {
 

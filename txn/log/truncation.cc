@@ -20,11 +20,11 @@
 #include <cstddef>
 #include <functional>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "index/sidecar_file.h"
 #include "recovery/analysis/rewind.h"
 #include "recovery/inspect/table_marks.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/segment/segment_files.h"

@@ -10,8 +10,8 @@
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/stable_read.h"
 #include "recovery/plan/sidecar_match.h"
+#include "txn/log/settings/settings_file.h"
 #include "txn/log/state/recovery_options.h"
-#include "txn/log/state/settings_file.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
 

@@ -9,8 +9,8 @@
 
 #include "oncelog/partition_directory.h"
 
-#include "index/derived_file.h"
 #include "recovery/journal/journal_target.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/datadir/catalog_recovery.h"

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <array>
 
-#include "index/derived_file.h"
 #include "index/offset_index.h"
 #include "recovery/inspect/committed_loss.h"
 #include "storage/base/endian.h"
 #include "storage/format/legacy_batch.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/read/batch_locator.h"
 

@@ -6,10 +6,10 @@
 
 #include "oncelog/control_record.h"
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "index/txn_index.h"
 #include "storage/format/legacy_batch.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 

@@ -7,13 +7,13 @@
 #include <string_view>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/directory_copy.h"
@@ -157,11 +157,11 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   if (!listing.is_data_dir)
     return make_error(ErrorCode::kInvalidArgument, "not a data directory").at(path);
   ONCELOG_TRY(checkpointed.status());
-  if (files.stat(listing.data_dir + kUnfinishedCopyFile).ok()) {
+  if (files.stat(unfinished_copy_path(listing.data_dir)).ok()) {
     return make_error(ErrorCode::kDamaged,
                       "the source is an unfinished backup or restore; to copy the partitions that "
                       "it has, delete this file")
-        .at(listing.data_dir + kUnfinishedCopyFile);
+        .at(unfinished_copy_path(listing.data_dir));
   }
   DataDirectoryCopy result;
   ONCELOG_TRY_ASSIGN(

@@ -5,7 +5,6 @@
 #include <limits>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/offset_index.h"
 #include "index/producer_snapshot.h"
 #include "index/time_index.h"
@@ -13,6 +12,7 @@
 #include "recovery/inspect/verify.h"
 #include "recovery/inspect/verify_file.h"
 #include "storage/base/endian.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/offline/offline_state.h"

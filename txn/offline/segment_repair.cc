@@ -9,13 +9,13 @@
 
 #include "oncelog/partition_directory.h"
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
 #include "recovery/plan/sidecar_match.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/io/read_only_file.h"
 #include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/copy_bytes.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/log/maintenance/device_file.h"

@@ -12,7 +12,7 @@
 #include "recovery/inspect/partition_directory.h"
 #include "txn/coordinator/partition_rules.h"
 #include "txn/datadir/catalog_file.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/txn_log_records.h"
 

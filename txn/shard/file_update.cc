@@ -6,12 +6,12 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
 #include "storage/base/assert.h"
 #include "storage/io/os_error.h"
 #include "storage/scheduler/io_scheduler.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

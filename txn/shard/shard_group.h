@@ -14,7 +14,7 @@
 #include "oncelog/io.h"
 #include "oncelog/metrics.h"
 #include "oncelog/result.h"
-#include "oncelog/store.h"
+#include "oncelog/store_options.h"
 
 #include "txn/shard/shard.h"
 #include "txn/shard/shard_interleaver.h"

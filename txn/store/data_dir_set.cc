@@ -11,10 +11,10 @@
 #include "oncelog/bucket_ownership.h"
 #include "oncelog/recorded_loss.h"
 
-#include "recovery/inspect/transaction_guard_name.h"
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "storage/base/unknown_version.h"
+#include "storage/internal/own_files.h"
 #include "storage/io/held_space.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"

@@ -9,9 +9,9 @@
 #include <string>
 #include <utility>
 
-#include "oncelog/startup.h"
 #include "oncelog/store.h"
 
+#include "txn/internal/startup.h"
 #include "txn/shard/shard.h"
 
 namespace oncelog {

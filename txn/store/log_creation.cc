@@ -9,15 +9,15 @@
 #include <span>
 #include <string_view>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/table_marks.h"
 #include "storage/base/assert.h"
 #include "storage/base/xxh3.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/partition_directory.h"
 #include "txn/log/remote/manifest_file.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 namespace oncelog {
 namespace {

@@ -39,19 +39,19 @@
 #include <string>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "recovery/analysis/analysis.h"
 #include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
-#include "txn/datadir/legacy_move_markers.h"
+#include "txn/datadir/legacy/move_markers.h"
 #include "txn/log/checkpoint/settings_writer.h"
 #include "txn/log/remote/kafka_history.h"
 #include "txn/log/remote/manifest_file.h"
 #include "txn/log/remote/uploaded_part.h"
-#include "txn/log/state/settings_file.h"
-#include "txn/log/state/settings_rules.h"
+#include "txn/log/settings/settings_file.h"
+#include "txn/log/settings/settings_rules.h"
 #include "txn/records/internal_records.h"
 #include "txn/store/descriptor_check.h"
 #include "txn/store/log_creation.h"

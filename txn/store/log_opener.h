@@ -24,7 +24,7 @@
 
 #include "recovery/plan/recover.h"
 #include "txn/log/log_core.h"
-#include "txn/log/state/listed_settings.h"
+#include "txn/log/settings/listed_settings.h"
 #include "txn/log/state/log_environment.h"
 #include "txn/store/data_dir_set.h"
 #include "txn/store/event_sink.h"

@@ -5,11 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
 #include "index/text_files.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
-#include "txn/datadir/legacy_move_markers.h"
+#include "txn/datadir/legacy/move_markers.h"
 #include "txn/log/open_log_source.h"
 #include "txn/log/state/recovery_options.h"
 #include "txn/shard/shard_calls.h"

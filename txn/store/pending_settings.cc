@@ -4,10 +4,10 @@
 #include <set>
 #include <span>
 
-#include "index/derived_file.h"
 #include "storage/base/xxh3.h"
-#include "txn/log/state/settings_file.h"
-#include "txn/log/state/settings_rules.h"
+#include "storage/segment/derived_file.h"
+#include "txn/log/settings/settings_file.h"
+#include "txn/log/settings/settings_rules.h"
 
 namespace oncelog {
 namespace {

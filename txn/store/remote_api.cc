@@ -1,4 +1,4 @@
-// The public calls of tiered storage. They are here because the store owns their threads.
+// The public calls of tiered storage.
 #include <algorithm>
 #include <optional>
 #include <utility>

@@ -4,27 +4,14 @@
 #include <utility>
 
 #include "oncelog/log_settings.h"
-#include "oncelog/startup.h"
 
+#include "txn/internal/startup.h"
 #include "txn/shard/shard_calls.h"
 #include "txn/store/log_prefetch.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog {
 namespace {
-
-/// The data directory's reader then finds the block in the cache, so it never waits for the bucket.
-void fetch_after_download(StoreCore& store, PendingFetch fetch) {
-  const std::shared_ptr<LogCore> log = fetch.log;
-  const Offset offset = fetch.request.offset;
-  const auto held = std::make_shared<PendingFetch>(std::move(fetch));
-  log->tiers().load(offset, [&store, held](const Status& loaded) {
-    store.shard().post([&store, pending = std::exchange(*held, {}), loaded] {
-      const Status started = loaded.ok() ? store.async().fetch(pending) : loaded;
-      if (!started.ok()) pending.reply(started.error());
-    });
-  });
-}
 
 std::vector<LogOpener::Request> requests_with_origin(const std::vector<LogWithOrigin>& logs) {
   std::vector<LogOpener::Request> wanted;
@@ -134,31 +121,6 @@ void Store::delete_logs_async(std::vector<TopicPartition> names,
   const Status started = core->async().run_in_order(
       [&store = *core, names = std::move(names), reply] { reply(store.delete_logs(names)); });
   if (!started.ok()) reply(std::vector<Status>(count, started));
-}
-
-/// Defined here because the readers belong to the store.
-std::optional<Result<FetchPage>> Log::fetch_async(
-    const FetchRequest& request, FetchBuffer& buffer,
-    std::function<void(Result<FetchPage>)> done) const {
-  if (std::optional<Result<FetchPage>> page = try_fetch(request, buffer)) return page;
-  const std::shared_ptr<StoreCore> store = store_;  // the callback may drop this handle
-  PendingFetch pending{core_, request, &buffer, make_reply(store->shard(), std::move(done))};
-  if (core_->tiers().is_remote(request.offset)) {
-    fetch_after_download(*store, std::move(pending));
-    return std::nullopt;
-  }
-  pending.download = [&core = *store](PendingFetch fetch) {
-    fetch_after_download(core, std::move(fetch));
-  };
-  const Status started = store->async().fetch(std::move(pending));
-  if (!started.ok()) return Result<FetchPage>(started.error());
-  return std::nullopt;
-}
-
-/// Defined here because the store's options decide on the maintenance.
-Status Log::close() {
-  const std::shared_ptr<StoreCore> store = store_;  // a callback may drop this handle
-  return store->close_log(core_);
 }
 
 Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {

@@ -14,7 +14,7 @@
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
 #include "txn/log/pinned_log.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 #include "txn/store/missing_directories.h"
 
 namespace oncelog {

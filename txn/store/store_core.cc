@@ -18,7 +18,7 @@
 #include "txn/datadir/partition_directory.h"
 #include "txn/datadir/startup_scan.h"
 #include "txn/log/log_errors.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 #include "txn/log/visit_logs.h"
 #include "txn/shard/shard_calls.h"
 #include "txn/store/closing_maintenance.h"

@@ -11,7 +11,7 @@
 #include "oncelog/transaction_log.h"
 
 #include "recovery/inspect/journal_cache.h"
-#include "recovery/inspect/transaction_guard_name.h"
+#include "storage/internal/own_files.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/records/txn_log_records.h"
 #include "txn/store/store_core.h"
@@ -120,7 +120,7 @@ bool needs_transaction_guard(FileSystem& files, const std::vector<std::string>& 
     return !journals.ok() || !journals->empty();
   };
   // `recover` ends no transaction in a cluster's replicas, so it would never remove the guard.
-  if (std::ranges::none_of(data_dirs, may_have_journal) || any(has_entry, "oncelog.member"))
+  if (std::ranges::none_of(data_dirs, may_have_journal) || any(has_entry, kMemberFile))
     return false;
   const Result<TransactionLogContents> stored = read_transaction_log(cached, data_dirs);
   if (!stored.ok()) return true;

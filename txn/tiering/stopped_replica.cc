@@ -8,8 +8,8 @@
 #include "oncelog/bucket_history.h"
 #include "oncelog/inspect.h"
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
+#include "storage/segment/derived_file.h"
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/manifest_file.h"
 #include "txn/tiering/history_probes.h"

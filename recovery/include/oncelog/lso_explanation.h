@@ -1,7 +1,7 @@
 // Why a partition's last stable offset (LSO) is below its high watermark, and which transaction
 // marker would advance it. Returned by PartitionInspector::explain_lso (oncelog/inspect.h).
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

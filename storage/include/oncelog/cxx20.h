@@ -1,7 +1,7 @@
 // Rejects an older language standard. Each header that needs C++20 includes this before any other
 // of oncelog's.
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 // For -std=c++2a, some compilers report a value between those of C++17 and C++20.

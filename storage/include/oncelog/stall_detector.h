@@ -4,7 +4,7 @@
 //   run_one_iteration();
 //   if (const auto warning = detector.end(begun)) log(*warning);
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

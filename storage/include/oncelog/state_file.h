@@ -3,7 +3,7 @@
 // FORMAT  docs/internals/file-formats.md#state-files
 // THREADS  any thread. Calls that take a `FileSystem` block. A file has one writer at a time.
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -10,8 +10,8 @@
 
 #include <gtest/gtest.h>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/verify.h"
+#include "storage/segment/derived_file.h"
 #include "tests/recovery/log_image.h"
 #include "tests/recovery/recovery_support.h"
 

@@ -3,10 +3,10 @@
 
 #include <gtest/gtest.h>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
+#include "storage/segment/derived_file.h"
 #include "tests/recovery/log_image.h"
 
 namespace oncelog::test {

@@ -30,7 +30,7 @@
 #include "tools/common/text.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/datadir/data_dir.h"
-#include "txn/datadir/legacy_move_markers.h"
+#include "txn/datadir/legacy/move_markers.h"
 #include "txn/log/remote/bucket_identity.h"
 #include "txn/store/pending_settings.h"
 

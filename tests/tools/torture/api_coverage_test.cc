@@ -78,7 +78,7 @@ Names cluster_functions() {
     TransactionCoordinator::load TransactionCoordinator::unload
     TransactionCoordinator::set_under_min_isr
     Store::delete_remote_as Store::renew_remote_heartbeat
-    start_store OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
+    OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 
 /// These only combine functions that the store workload calls, and have crash sweeps of their own.
@@ -95,7 +95,7 @@ Names single_node_functions() {
 Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
-    Log::when_replicated Log::pause_uploads prefetch_data_dirs
+    Log::when_replicated Log::pause_uploads
     Store::when_any Store::wait_any produce_error_of response_error_of transaction_version_of
     Log::start_verification Log::note_refusal Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time

@@ -25,8 +25,8 @@ struct Omission {
 /// them.
 std::vector<Omission> omissions() {
   return {
-      {{"file_overlay.h", "file_system.h", "forwarding_io.h", "io.h", "io_queue.h",
-        "journal_view.h", "StoreOptions::io", "ReadOnlyOptions::io", "CopyOptions::source_files"},
+      {{"file_system.h", "forwarding_io.h", "io.h", "io_queue.h", "journal_view.h",
+        "StoreOptions::io", "ReadOnlyOptions::io", "CopyOptions::source_files"},
        "custom I/O is a set of classes to derive from; ONCELOG_IO selects the system's backend"},
       {{"object_store.h"},
        "a custom bucket is a class to derive from; C names a bucket by its URL"},
@@ -48,7 +48,6 @@ std::vector<Omission> omissions() {
       {{"log_settings.h"}, "this exists for a broker that has its own copy of the settings"},
       {{"bucket_history.h"}, "this exists for the broker and `oncelog remote adopt`"},
       {{"bucket_ownership.h"}, "this exists for the broker, and needs its heartbeat"},
-      {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},
       {{"stall_detector.h", "Log::partial_state", "TransactionCoordinator::summarize"},
        "these exist for the broker's monitoring; C has oncelog_store_metrics and the full forms"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},

@@ -3,7 +3,7 @@
 #include <stdexcept>
 
 #include "tests/txn/client/backend_fixture.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 namespace oncelog::testing {
 namespace {

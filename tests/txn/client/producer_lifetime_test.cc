@@ -1,6 +1,6 @@
 // A producer's id, transaction and records when it idles, times out or ends.
 #include "tests/txn/client/backend_fixture.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 #include "txn/store/store_core.h"
 
 namespace oncelog::testing::producer_lifetime_test {

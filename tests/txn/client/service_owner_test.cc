@@ -6,8 +6,8 @@
 #include <fstream>
 #include <set>
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
+#include "storage/segment/derived_file.h"
 #include "tests/storage/io/sandbox.h"
 #include "tests/support/temp_directory.h"
 #include "tests/txn/client/backend_fixture.h"

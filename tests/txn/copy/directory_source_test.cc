@@ -15,8 +15,8 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/recorded_loss.h"
 
-#include "index/derived_file.h"
 #include "storage/journal/journal_loss.h"
+#include "storage/segment/derived_file.h"
 #include "tests/support/sim_machine.h"
 #include "tests/txn/log_support.h"
 

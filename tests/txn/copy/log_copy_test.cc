@@ -13,7 +13,7 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/verify.h"
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 #include "txn/datadir/catalog_file.h"

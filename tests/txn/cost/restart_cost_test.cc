@@ -11,10 +11,10 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/log.h"
-#include "oncelog/startup.h"
 
 #include "index/sidecar.h"
 #include "tests/support/sim_machine.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::testing {
 namespace {

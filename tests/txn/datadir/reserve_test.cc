@@ -11,7 +11,7 @@
 
 #include "oncelog/forwarding_io.h"
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 

@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
 #include "tests/txn/compaction/compaction_support.h"

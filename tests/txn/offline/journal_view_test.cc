@@ -13,7 +13,7 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/repair.h"
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/offline/journal_image.h"

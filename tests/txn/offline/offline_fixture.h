@@ -11,7 +11,7 @@
 
 #include "oncelog/inspect.h"
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {

@@ -9,12 +9,13 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
 namespace {
-constexpr StateFile kRepairsFile{.name = "oncelog.repairs",
+constexpr StateFile kRepairsFile{.name = kRepairsFileName,
                                  .remedy = "the broker rewrites it at startup",
                                  .reads_unchecked = true};
 }  // namespace

@@ -7,6 +7,7 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
 
@@ -14,7 +15,7 @@ namespace oncelog::tools::broker {
 
 namespace {
 
-constexpr StateFile kMovesFile{.name = "oncelog.moves",
+constexpr StateFile kMovesFile{.name = kMovesFileName,
                                .remedy = "delete it, and request the unfinished moves again",
                                .reads_unchecked = true};
 

@@ -17,8 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include "oncelog/startup.h"
-
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/commands/given_settings.h"
@@ -41,6 +39,7 @@
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/version.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::tools {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <pthread.h>
 
-#include "oncelog/startup.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::tools::broker {
 

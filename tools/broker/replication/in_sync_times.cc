@@ -8,6 +8,7 @@
 
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
@@ -15,8 +16,7 @@
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr StateFile kInSyncTimesFile{.name = "oncelog.in-sync-times",
-                                     .reads_leading_checksum = true};
+constexpr StateFile kInSyncTimesFile{.name = kInSyncTimesFileName, .reads_leading_checksum = true};
 
 /// Keeps the other entries, as long as their partitions are in this directory or among `names`.
 Status add_in_sync_times(FileSystem& files, const std::string& data_dir,

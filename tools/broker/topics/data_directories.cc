@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "storage/internal/own_files.h"
 #include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
 
@@ -24,7 +25,7 @@ std::string data_dir_of(const std::string& partition_dir) {
 std::vector<std::string> find_journals(FileSystem& files,
                                        const std::vector<std::string>& data_dirs) {
   const auto is_journal = [](const DirEntry& entry) {
-    return entry.type == FileType::kRegular && entry.name.starts_with("oncelog.journal");
+    return entry.type == FileType::kRegular && entry.name.starts_with(kJournalFile);
   };
   std::vector<std::string> found;
   for (const std::string& data_dir : data_dirs) {

@@ -8,6 +8,7 @@
 
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
 
@@ -15,13 +16,12 @@ namespace oncelog::tools::broker {
 
 Status identify_recreated_partition(Io& io, const LogSummary& log, const TopicId& id) {
   constexpr StateFile kMetadata{.name = "partition.metadata"};
-  constexpr std::string_view kSettings = "oncelog.settings";
   FileSystem& files = io.files();
   const auto path_of = [&log](std::string_view name) { return text("{}/{}", log.directory, name); };
   const Result<std::vector<DirEntry>> entries = files.list(log.directory);
   if (!entries.ok()) return {};  // opening the log reports it
   for (const DirEntry& entry : *entries) {
-    const bool is_derived = entry.name == kSettings || entry.name == "oncelog.sidecar" ||
+    const bool is_derived = entry.name == kSettingsFile || entry.name == kSidecarFile ||
                             entry.name == "leader-epoch-checkpoint";
     if (is_derived || path_of(entry.name) == kMetadata.temporary_path_in(log.directory)) continue;
     if (!entry.name.starts_with("00000000000000000000.")) return {};
@@ -29,8 +29,8 @@ Status identify_recreated_partition(Io& io, const LogSummary& log, const TopicId
     if (stat.size > 0) return {};
   }
   // A command such as `recover` has stored its defaults, which say that the log was never tiered.
-  if (std::ranges::count(*entries, kSettings, &DirEntry::name) > 0) {
-    ONCELOG_TRY(files.unlink(path_of(kSettings)));
+  if (std::ranges::count(*entries, kSettingsFile, &DirEntry::name) > 0) {
+    ONCELOG_TRY(files.unlink(path_of(kSettingsFile)));
     ONCELOG_TRY(files.sync_directory(log.directory));
   }
   return kMetadata.save_encoded(files, log.directory,

@@ -14,6 +14,7 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
@@ -23,7 +24,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr std::string_view kDeletionNotePrefix = "oncelog.remote-deletion.";
 constexpr const char* kRemoteDeletionPool = "<remote deletion>";
 
 using LogDirectories = std::map<TopicPartition, std::string>;

@@ -6,6 +6,7 @@
 
 #include "oncelog/recorded_loss.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/partition/log_edit.h"
@@ -42,7 +43,7 @@ int run(const DeleteArguments& arguments) {
     ONCELOG_TRY(edited.remove_deleted_files());
     const auto losses = list_recorded_losses(edited.io.files(), edited.log.directory());
     const auto is_of_table = [](const RecordedLoss& loss) {
-      return loss.file.starts_with("oncelog-table-start-");
+      return loss.file.starts_with(kTableStartPrefix);
     };
     deleted.has_table_lost_state = losses.ok() && std::ranges::any_of(*losses, is_of_table);
     return {};

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "oncelog/inspect.h"
-#include "oncelog/startup.h"
 #include "oncelog/store.h"
 
 #include "tools/common/metadata/restore_marker.h"
 #include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::tools::remote {
 namespace {

@@ -9,6 +9,7 @@
 #include "oncelog/bucket_ownership.h"
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
@@ -30,7 +31,7 @@ Status add_barred_directory(FileSystem& files, const std::string& data_dir, Barr
       ONCELOG_TRY_ASSIGN(auto lock, files.open(data_dir + "/.lock", OpenMode::kReadWrite));
       ONCELOG_TRY(lock->lock());
       node.locks.push_back(std::move(lock));
-    } else if (entry.name.starts_with("oncelog.remote-deletion.")) {
+    } else if (entry.name.starts_with(kDeletionNotePrefix)) {
       const StateFile file{.name = entry.name,
                            .remedy = "remove it to cancel that deletion",
                            .reads_leading_checksum = true};

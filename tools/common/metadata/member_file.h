@@ -8,11 +8,10 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/metadata/topic_id.h"
 
 namespace oncelog::tools {
-
-inline constexpr const char* kMemberFile = "oncelog.member";
 
 struct MemberFile {
   /// The processes whose registration the directory is known to have followed. Empty after an

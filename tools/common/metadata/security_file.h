@@ -12,15 +12,13 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/metadata/security_change.h"
 #include "tools/common/metadata/topic_file.h"
 #include "tools/common/metadata/topic_id.h"
 
 namespace oncelog::tools {
 
-inline constexpr std::string_view kSecurityFileName = "oncelog.security";
-/// An empty file that is created after the first `oncelog.security`, so that its loss is noticed.
-inline constexpr std::string_view kSecurityMarkerName = "oncelog.secured";
 /// Ends the errors about a corrupt or lost file.
 inline constexpr std::string_view kSecurityFileRemedy =
     "restore it from another data directory or a backup, or delete oncelog.security and "

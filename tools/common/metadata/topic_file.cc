@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "storage/internal/own_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
 
@@ -90,7 +91,7 @@ void remember_deleted(TopicFile& contents, const DeletedTopic& topic) {
 }
 
 std::string deletion_marker(const TopicFile& contents, const TopicEntry& entry) {
-  return text("oncelog.deleted.{}.{}", format_topic_id(entry.id), contents.metadata_end);
+  return text("{}{}.{}", kDeletedTopicPrefix, format_topic_id(entry.id), contents.metadata_end);
 }
 
 std::string encode_topics(const TopicFile& contents) {

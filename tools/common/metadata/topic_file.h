@@ -21,13 +21,14 @@
 #include "oncelog/state_file.h"
 #include "oncelog/types.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/metadata/cluster_metadata.h"
 #include "tools/common/metadata/topic_id.h"
 
 namespace oncelog::tools {
 
 inline constexpr StateFile kStoredTopics{
-    .name = "oncelog.topics",
+    .name = kTopicsFileName,
     .remedy =
         "delete it, and the broker uses the copy in another data directory or else the settings "
         "stored with each partition",

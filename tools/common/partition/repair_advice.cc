@@ -8,6 +8,7 @@
 
 #include "oncelog/transaction_log.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/partition/overlap_advice.h"
 #include "tools/common/partition/remote_part.h"
@@ -60,9 +61,9 @@ std::string step_for_finding(FileSystem& files, const VerifyFinding& finding,
         "kafka-topics.sh --describe, and run `oncelog repair {} --topic-id ID`",
         path);
   }
-  for (const char* const prefix : {"oncelog-lost-", "oncelog-table-start-", "oncelog-recreated"}) {
-    if (finding.file.starts_with(prefix)) return step_for_recorded_loss(directory);
-  }
+  const OwnFile* const own = find_own_file(finding.file);
+  if (own != nullptr && own->content == OwnFile::Content::kLossRecord)
+    return step_for_recorded_loss(directory);
   if (repair.needs_truncation && has_only_gaps(files, repair.before)) {
     return text(
         "restore the missing segments from a replica or backup, or accept the gaps and keep all "

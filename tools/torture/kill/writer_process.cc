@@ -13,7 +13,7 @@
 
 #include "oncelog/file_system.h"
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 #include "tools/torture/check/broker_check.h"
 #include "tools/torture/check/check.h"
 #include "tools/torture/harness/processes.h"

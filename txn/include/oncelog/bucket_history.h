@@ -7,7 +7,7 @@
 // `Log::sync_remote`. If its history is then kChanged or kForked, and it does not await the bucket,
 // call `Log::assign_leader_epoch` instead.
 //
-// STABILITY  internal
+// STABILITY  preview
 #pragma once
 
 #include <cstdint>

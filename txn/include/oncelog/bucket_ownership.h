@@ -2,7 +2,7 @@
 //
 // THREADS  any thread.
 //
-// STABILITY  internal
+// STABILITY  preview
 #pragma once
 
 #include <cstdint>

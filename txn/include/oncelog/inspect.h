@@ -4,7 +4,7 @@
 //   ONCELOG_TRY_ASSIGN(const auto log, PartitionInspector::open(io->files(), "data/orders-0"));
 //   ONCELOG_TRY_ASSIGN(const LsoExplanation lso, log.explain_lso());
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

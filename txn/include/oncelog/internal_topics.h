@@ -4,7 +4,7 @@
 // Later releases may decode more topics, record types and fields.
 // THREADS  any thread.
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 //
 // THREADS  any thread. Calls that can fail block, unless they take a callback or only parse text.
 //
-// STABILITY  internal
+// STABILITY  preview
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@
 // THREADS  any thread. Calls block, take no lock and modify nothing. Besides the errors listed,
 // every read can fail with kIo, or with kNotFound if a concurrent writer deleted the file.
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstddef>

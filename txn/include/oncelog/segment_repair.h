@@ -20,7 +20,7 @@
 //
 // LIFETIME  the file system must outlive it. THREADS  one call at a time; calls block.
 //
-// STABILITY  internal
+// STABILITY  preview
 #pragma once
 
 #include <cstddef>

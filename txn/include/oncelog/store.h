@@ -22,147 +22,14 @@
 #include "oncelog/metrics.h"
 #include "oncelog/remote.h"
 #include "oncelog/result.h"
+#include "oncelog/store_event.h"
+#include "oncelog/store_options.h"
 #include "oncelog/types.h"
 #include "oncelog/version.h"
 
 namespace oncelog {
 
 class StoreCore;
-
-/// The thread that runs callbacks, one at a time. In a store with one shard it also processes I/O
-/// completions; otherwise each shard has a thread for that. Blocking calls make progress by
-/// themselves in either mode.
-enum class Driver : std::uint8_t {
-  kOwnThread,  ///< a thread that the store starts
-  kCaller,     ///< the caller's event loop, through `poll` and `native_handle`
-};
-
-/// How an append is made durable before it is acknowledged.
-enum class CommitStrategy : std::uint8_t {
-  kPerLog,  ///< each log syncs its active segment
-  /// The commits of all logs share one write and one sync of `oncelog.journal`. The newest batches
-  /// are served from memory, and segments are written later, in large pieces. After a crash, open
-  /// the directory with oncelog or run `oncelog recover` first: until then Kafka refuses to start.
-  kSharedJournal,
-};
-
-/// An operational event, delivered to `StoreOptions::listener` on the thread that runs callbacks.
-struct StoreEvent {
-  enum class Kind : std::uint8_t {
-    kRecovered,        ///< a log was opened; the message is its recovery report
-    kRolled,           ///< a log rolled to a new segment
-    kCut,              ///< recovery truncated the tail of a log
-    kDamaged,          ///< corruption was found in a log
-    kDiskFull,         ///< a log or data directory ran out of space
-    kFailed,           ///< a log, or a background task of a log, failed with an I/O error
-    kSpaceReturned,    ///< a data directory that was full accepts appends again
-    kDirectoryFailed,  ///< the logs of a data directory are offline until the store is reopened
-    kMoved,            ///< a log was moved to another data directory
-    kSegmentsDeleted,  ///< retention deleted segments; the message gives their offsets and size
-    /// The shared journal of a data directory is unusable. Appends remain durable, because each log
-    /// syncs its own segment instead.
-    kJournalFailed,
-    kCompacted,  ///< compaction removed records; the message gives their number and offset range
-    /// A transaction timed out, or a setting has no effect, was not stored, or shortens retention.
-    /// Also reported once if many busy logs use `CommitStrategy::kPerLog`.
-    kWarning,
-    kUploaded,      ///< segments were added to the bucket; the message gives their offsets and size
-    kRemoteFailed,  ///< an upload or download failed, and is retried
-    /// The bucket's manifest contradicts the log, which therefore uploads nothing and keeps its
-    /// local segments.
-    kRemoteDiverged,
-  };
-  Kind kind = Kind::kRecovered;
-  TopicPartition log;  ///< the topic is empty for a data directory, which the message names
-  std::string message;
-  TimestampMs time_ms = kNoTimestamp;
-};
-/// Formats an event as one logfmt line without a newline:
-/// `time=... level=info|warn|error event=cut log=orders-0 message="..."`.
-std::string to_string(const StoreEvent& event);
-
-struct StoreOptions {
-  /// Kafka's log.dirs. Each is created if new, and locked. Relative paths are resolved against
-  /// the working directory at the time of `Store::open`.
-  std::vector<std::string> data_dirs = {};
-  std::shared_ptr<Io> io = nullptr;  ///< null: make_system_io()
-  Driver driver = Driver::kOwnThread;
-  /// Enables periodic work: checkpoints, flush.ms, syncs of idle logs, disk health checks, freeing
-  /// the space of deleted records and compaction of the internal topics.
-  bool background = true;
-  /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
-  /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
-  /// 15000. The first run is after at most 30 s, except for expiry, which an open applies anyway.
-  /// Each shard compacts its logs one at a time, the dirtiest first.
-  std::int64_t retention_interval_ms = 0;
-  std::int64_t producer_expiry_interval_ms = 0;
-  std::int64_t compaction_interval_ms = 0;
-  /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
-  std::size_t open_files_max = 1024;
-  /// Logs that `open_logs` recovers concurrently, 1..64. With many logs it raises this to eight per
-  /// data directory, as far as RLIMIT_NOFILE has 512 descriptors for each.
-  std::uint32_t recovery_threads = 2;
-  /// Written to the clean-shutdown marker. With -1, the epoch found at startup is kept unless a log
-  /// was truncated or deleted: Kafka's controller takes it as proof that no record was lost.
-  std::int64_t broker_epoch = -1;
-  /// For the meta.properties of a new store; a directory that is added later gets the store's ids.
-  /// An empty cluster id is generated.
-  std::string cluster_id = {};
-  std::int32_t node_id = 0;
-  /// Receives events. Like any callback, it must not make blocking calls of this library.
-  /// Without one, warnings of a replaced retention or of unsent records go to standard error.
-  std::function<void(const StoreEvent&)> listener = nullptr;
-  CommitStrategy commit = CommitStrategy::kPerLog;
-  /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
-  /// with a smaller journal, segments are synced more often. 0 is automatic: from 8 MiB, under
-  /// load up to three times the memory that its busy logs need.
-  std::int64_t journal_bytes_max = 0;
-  /// Has no effect, but must be >= 1. Kept for programs that set it.
-  std::uint32_t journal_logs_min = 3;
-  /// With `background`, the space that the files `oncelog.reserve*` hold in each data directory; 0
-  /// disables them. On a full disk it is released for transaction markers, checkpoints, retention,
-  /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored. More is
-  /// held if the logs need it to close, and with kSharedJournal for the batches in memory.
-  std::int64_t reserve_bytes = 16 << 20;
-  /// For tools that modify single logs of a stopped broker. The store keeps `*-delete` directories
-  /// and checkpointed high watermarks, saves an invalid checkpoint file before replacing it, and
-  /// leaves no new meta.properties or lock file in a directory that already has partitions.
-  bool maintenance = false;
-  /// Shards for each data directory, 1..64. A shard handles the appends of its logs on one core,
-  /// with its own I/O queue, background threads and journal. Logs are assigned to shards in turn
-  /// when they are first opened. The number may differ each time the store is opened.
-  std::size_t shards_per_directory = 1;
-  /// With kSharedJournal, each shard's memory for batches that are not yet in their segments,
-  /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up. 0 is
-  /// automatic: up to 256 KiB per busy log, or more on a disk that seeks, from 32 MiB for the whole
-  /// store to a sixteenth of the machine's or container's memory.
-  std::int64_t journal_memory_bytes = 0;
-  /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
-  bool must_exist = false;
-  /// For a member of a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless
-  /// that is empty; one without a directory.id gets one. No cluster id is generated. The offset
-  /// checkpoints, which have no checksum, are written twice, and a replica saves a leader epoch
-  /// before its first batch. `LogOptions::sole_writer` needs both.
-  bool verify_identity = false;
-  /// For replicated logs: a journal whose header is corrupt or unreadable is renamed to
-  /// `oncelog-damaged-*` and recorded as lost, and an unreadable frame counts as corrupt. Otherwise
-  /// its data directory is offline.
-  bool sets_aside_corrupt_journal = false;
-  /// The memory for appends with a callback that have not completed, >= 4096. Each counts with its
-  /// batch and 512 bytes. The shards have equal parts, so a stalled disk does not block the others.
-  /// The last append can exceed a part, and later ones fail with kBusy.
-  std::int64_t queue_memory_bytes = 256 << 20;
-  /// The memory for cached indexes of sealed segments, >= 0. Those of one segment may exceed it.
-  std::int64_t index_memory_bytes = 256 << 20;
-  /// With `background`, how long `close` and `Log::close` may spend on periodic work that is due:
-  /// uploads, freeing deleted records, retention and compaction. A program that runs only briefly
-  /// depends on it. 0 disables it.
-  std::int64_t close_maintenance_ms = 5000;
-  RemoteOptions remote = {};  ///< tiered storage
-  /// Retention and compaction act only by a retention.ms, retention.bytes or cleanup.policy that
-  /// someone named, and never by a default. `Log::options` shows the limits that are in force.
-  bool named_cleanup_only = false;
-};
 
 /// What opening a log does if the log does not exist.
 enum class IfMissing : std::uint8_t { kCreate, kFail };

@@ -5,7 +5,7 @@
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing.
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 //
 // THREADS  one at a time. Calls block.
 //
-// STABILITY  internal
+// STABILITY  stable
 #pragma once
 
 #include <functional>

@@ -26,8 +26,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

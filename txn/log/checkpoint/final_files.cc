@@ -5,9 +5,9 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
 #include "index/text_files.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 

@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "txn/log/state/settings_file.h"
-#include "txn/log/state/settings_rules.h"
+#include "txn/log/settings/settings_file.h"
+#include "txn/log/settings/settings_rules.h"
 
 namespace oncelog {
 

@@ -11,7 +11,7 @@
 #include "oncelog/result.h"
 
 #include "storage/base/thread_annotations.h"
-#include "txn/log/state/listed_settings.h"
+#include "txn/log/settings/listed_settings.h"
 #include "txn/log/state/log_context.h"
 #include "txn/log/state/log_tasks.h"
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/segment/segment_files.h"
 

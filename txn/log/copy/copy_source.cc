@@ -4,10 +4,8 @@
 #include <algorithm>
 
 #include "index/text_files.h"
-#include "recovery/inspect/recorded_loss.h"
+#include "storage/internal/own_files.h"
 #include "storage/segment/file_names.h"
-#include "txn/log/remote/manifest.h"
-#include "txn/log/state/settings_file.h"
 
 namespace oncelog {
 
@@ -26,9 +24,10 @@ Result<std::vector<std::string>> list_backup_files(FileSystem& files, const std:
     const auto name = parse_file_name(entry.name);
     const bool is_snapshot = name && name->kind == FileKind::kSnapshot &&
                              name->stage == FileStage::kLive && name->base_offset <= log_end;
-    if (is_snapshot || entry.name == kPartitionMetadataFile || entry.name == kSettingsFile ||
-        entry.name == kManifestCopyFile || is_loss_record(entry.name))
-      names.push_back(entry.name);
+    const OwnFile* const own = find_own_file(entry.name);
+    const bool is_kept = own != nullptr && own->owner == OwnFile::Owner::kLog &&
+                         own->backup == OwnFile::Backup::kCopies;
+    if (is_snapshot || is_kept || entry.name == kPartitionMetadataFile) names.push_back(entry.name);
   }
   std::ranges::reverse(names);  // the newest snapshot first, before the writer can delete it
   return names;

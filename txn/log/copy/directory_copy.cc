@@ -2,17 +2,15 @@
 #include "txn/log/copy/directory_copy.h"
 
 #include <cstddef>
+#include <string_view>
 #include <utility>
 
 #include "oncelog/bucket_ownership.h"
 
 #include "index/text_files.h"
-#include "recovery/inspect/transaction_guard_name.h"
-#include "storage/journal/journal_loss.h"
+#include "storage/internal/own_files.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/log_copier.h"
-#include "txn/log/remote/bucket_identity.h"
-#include "txn/log/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -33,21 +31,24 @@ Status copy_flat_directory(FileSystem& files, const std::string& from, const std
   return files.sync_directory(to);
 }
 
-/// Each partition's copy sets its own checkpoint entries. oncelog.catalog is not copied, because
-/// it describes the source's other data directories.
+static_assert(kBarredFile == kBarredFileName);
+
+/// Each partition's copy sets its own checkpoint entries.
+bool is_copied_with_data_dir(std::string_view name) {
+  const OwnFile* const own = find_own_file(name);
+  if (own == nullptr) return name == kMetaPropertiesFile || name == "bootstrap.checkpoint";
+  return own->owner != OwnFile::Owner::kLog && own->backup == OwnFile::Backup::kCopies;
+}
+
 Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
   ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
   for (const DirEntry& entry : entries) {
     const std::string& name = entry.name;
     if (name == "__cluster_metadata-0") {
       ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
-    } else if (name == kTransactionGuard && !files.stat(to + '/' + name).ok()) {
-      ONCELOG_TRY(files.make_directory(to + '/' + name));
-    } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
-               name == "oncelog.topics" || name == "oncelog.producer-ids" ||
-               name == "oncelog.secured" || name == kBucketIdentityFile.name ||
-               name == kBarredFile || name.starts_with(kPendingSettingsPrefix) ||
-               parse_journal_loss(name)) {
+    } else if (name == kTransactionGuard) {
+      if (!files.stat(to + '/' + name).ok()) ONCELOG_TRY(files.make_directory(to + '/' + name));
+    } else if (is_copied_with_data_dir(name)) {
       ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
     }
   }
@@ -78,7 +79,7 @@ Status DataDirCopy::begin() {
   ONCELOG_TRY(require_empty_destination(files_, to_));
   std::vector<std::string> notes;
   ONCELOG_TRY_ASSIGN(data_dir_, DataDir::open(files_, {to_}, notes));
-  ONCELOG_TRY(files_.open(to_ + kUnfinishedCopyFile, OpenMode::kCreateExclusive).status());
+  ONCELOG_TRY(files_.open(unfinished_copy_path(to_), OpenMode::kCreateExclusive).status());
   return files_.sync_directory(to_);
 }
 
@@ -90,7 +91,7 @@ Status DataDirCopy::finish(const std::vector<MissingPartition>& missing) {
   // This also makes the names of the partitions durable.
   for (std::size_t i = from_.size(); i-- > 0;)
     ONCELOG_TRY(copy_directory_metadata(files_, from_[i], to_));
-  ONCELOG_TRY(files_.unlink(to_ + kUnfinishedCopyFile));
+  ONCELOG_TRY(files_.unlink(unfinished_copy_path(to_)));
   ONCELOG_TRY(files_.sync_directory(to_));
   return data_dir_->unlock();
 }

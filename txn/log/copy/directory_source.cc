@@ -9,12 +9,12 @@
 
 #include "oncelog/forwarding_io.h"
 
-#include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/plan/intact_batch.h"
 #include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/log/copy/source_checks.h"

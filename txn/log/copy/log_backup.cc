@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/verify.h"
@@ -17,6 +16,7 @@
 #include "storage/journal/journal_filter.h"
 #include "storage/journal/journal_loss.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/datadir/data_dir.h"
@@ -25,7 +25,7 @@
 #include "txn/log/copy/log_copier.h"
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/manifest_file.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 namespace oncelog {
 namespace {

@@ -4,18 +4,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/segment_watch.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/io/clone_file.h"
 #include "storage/io/permissions.h"
 #include "storage/segment/copy_bytes.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/remote/manifest.h"
 #include "txn/log/segment/segment_files.h"
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 namespace oncelog {
 namespace {

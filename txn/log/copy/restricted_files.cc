@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

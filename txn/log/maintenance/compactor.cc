@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "recovery/plan/deleted_gap.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/compaction/group_writer.h"
@@ -37,17 +38,14 @@ Status check_compaction_options(const TopicPartition& name, const CompactionOpti
       .at(to_string(name));
 }
 
-/// A crash during a deletion can bring a segment back without the next one, which had the markers
-/// of its transactions. So at any offset gap between two segments that ends at or below the log
-/// start offset, recovery discards its state and continues from the snapshots. If compaction moved
-/// that gap inside a segment, the transactions could stay open permanently. Only the last such gap
-/// matters, and keeping all would cost one segment swap per gap.
+/// If compaction moved a gap of `is_deleted_gap` inside a segment, the transactions before it could
+/// stay open permanently. Only the last one matters, and keeping all would cost one segment swap
+/// per gap.
 Offset end_of_last_gap_below(const SegmentList& list, Offset log_start) {
   Offset end = kNoOffset;
   for (std::size_t i = 1; i < list.segments.size(); ++i) {
     const Offset base = list.segments[i]->base_offset();
-    if (base > log_start) break;
-    if (base > list.segments[i - 1]->next_offset()) end = base;
+    if (is_deleted_gap(list.segments[i - 1]->next_offset(), base, log_start)) end = base;
   }
   return end;
 }

@@ -10,7 +10,6 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
@@ -19,6 +18,7 @@
 #include "storage/base/assert.h"
 #include "storage/io/background_thread.h"
 #include "storage/io/shortage.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/maintenance/device_file.h"
 

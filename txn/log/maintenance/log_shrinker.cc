@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "txn/log/state/listed_settings.h"
+#include "txn/log/settings/listed_settings.h"
 
 namespace oncelog {
 namespace {

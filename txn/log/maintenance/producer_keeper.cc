@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

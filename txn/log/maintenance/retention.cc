@@ -35,8 +35,8 @@
 #include <tuple>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/remote/kafka_history.h"
 #include "txn/log/remote/manifest.h"

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "index/text_files.h"
+#include "storage/internal/own_files.h"
 #include "storage/io/entropy.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/data_dir.h"
@@ -12,7 +13,7 @@
 namespace oncelog {
 namespace {
 
-constexpr StateFile kBucketUrlFile{.name = "oncelog.bucket-url", .bytes_max = 8192};
+constexpr StateFile kBucketUrlFile{.name = kBucketUrlFileName, .bytes_max = 8192};
 
 /// Whether a log, open or not, or a deletion that the broker has noted may have objects.
 bool may_use_bucket(FileSystem& files, const std::string& data_dir) {
@@ -20,7 +21,7 @@ bool may_use_bucket(FileSystem& files, const std::string& data_dir) {
   return !entries.ok() || std::ranges::any_of(*entries, [&](const DirEntry& entry) {
     const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
     if (!name || name->state != DirectoryState::kLive)
-      return entry.name.starts_with("oncelog.remote-deletion.");
+      return entry.name.starts_with(kDeletionNotePrefix);
     const auto copy = read_manifest_copy(files, data_dir + '/' + entry.name);
     return !copy.ok() || (copy->has_value() && (*copy)->serial > 0);
   });

@@ -17,11 +17,12 @@
 
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
 #include "txn/log/remote/bucket.h"
 
 namespace oncelog {
 
-inline constexpr StateFile kBucketIdentityFile{.name = "oncelog.bucket", .bytes_max = 4096};
+inline constexpr StateFile kBucketIdentityFile{.name = kBucketFileName, .bytes_max = 4096};
 
 class BucketIdentity {
  public:

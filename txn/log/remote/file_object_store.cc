@@ -15,10 +15,10 @@
 
 #include "oncelog/object_store.h"
 
-#include "index/derived_file.h"
 #include "storage/base/xxh3.h"
 #include "storage/io/service_owner_io.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

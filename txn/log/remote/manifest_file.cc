@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/plan/plan.h"
+#include "storage/segment/derived_file.h"
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/switch_record.h"
 #include "txn/records/offset_records.h"

@@ -12,12 +12,11 @@
 #include "oncelog/remote.h"
 
 #include "recovery/plan/recover.h"
+#include "storage/internal/own_files.h"
 #include "txn/log/remote/tier_mode.h"
 
 namespace oncelog {
 
-/// An empty file that makes `RemoteState::awaits_bucket` durable.
-inline constexpr std::string_view kUnconfirmedFile = "oncelog.unconfirmed";
 /// Creates that file. The caller syncs the directory.
 Status mark_unconfirmed(FileSystem& files, const std::string& directory);
 /// Whether the copy was emptied by settings that allowed the deletion of the objects.

@@ -15,7 +15,7 @@
 #include <string>
 
 #include "oncelog/remote.h"
-#include "oncelog/store.h"
+#include "oncelog/store_options.h"
 
 #include "storage/io/thread_executor.h"
 #include "txn/log/remote/bucket.h"

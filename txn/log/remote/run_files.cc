@@ -7,10 +7,12 @@
 #include "oncelog/bucket_ownership.h"
 #include "oncelog/state_file.h"
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog {
 namespace {
 
-constexpr StateFile kRunFile{.name = "oncelog.run", .bytes_max = 4096};
+constexpr StateFile kRunFile{.name = kRunFileName, .bytes_max = 4096};
 
 }  // namespace
 

@@ -10,8 +10,8 @@
 #include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/message_text.h"
+#include "txn/log/settings/settings_file.h"
 #include "txn/log/state/damage_monitor.h"
-#include "txn/log/state/settings_file.h"
 
 namespace oncelog {
 namespace {

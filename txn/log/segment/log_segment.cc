@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "index/derived_file.h"
 #include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

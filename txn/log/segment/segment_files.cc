@@ -5,11 +5,11 @@
 #include <optional>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "index/sidecar.h"
 #include "recovery/plan/sidecar_match.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/io/background_thread.h"
+#include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {

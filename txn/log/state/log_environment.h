@@ -7,7 +7,7 @@
 #include <string>
 
 #include "oncelog/io.h"
-#include "oncelog/store.h"
+#include "oncelog/store_options.h"
 
 #include "storage/io/shared_sync.h"
 #include "storage/journal/journal_writer.h"

@@ -1,7 +1,7 @@
 // Options of recovery and of the producer state.
 #include "txn/log/state/recovery_options.h"
 
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 namespace oncelog {
 

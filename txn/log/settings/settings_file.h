@@ -13,13 +13,10 @@
 #include "oncelog/log_settings.h"
 #include "oncelog/result.h"
 
-#include "txn/log/state/listed_settings.h"
+#include "storage/internal/own_files.h"
+#include "txn/log/settings/listed_settings.h"
 
 namespace oncelog {
-
-inline constexpr std::string_view kSettingsFile = "oncelog.settings";
-/// In a data directory, for the partitions of a topic that were offline.
-inline constexpr std::string_view kPendingSettingsPrefix = "oncelog.pending.";
 
 /// An origin without a history is left out.
 std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin = {},

@@ -5,10 +5,10 @@
 #include <span>
 #include <utility>
 
-#include "index/derived_file.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/unknown_version.h"
 #include "storage/base/xxh3.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 namespace {

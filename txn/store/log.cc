@@ -16,9 +16,23 @@
 #include "txn/log/open_log_source.h"
 #include "txn/log/read/resident_file.h"
 #include "txn/shard/shard_calls.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 namespace {
+
+/// The data directory's reader then finds the block in the cache, so it never waits for the bucket.
+void fetch_after_download(StoreCore& store, PendingFetch fetch) {
+  const std::shared_ptr<LogCore> log = fetch.log;
+  const Offset offset = fetch.request.offset;
+  const auto held = std::make_shared<PendingFetch>(std::move(fetch));
+  log->tiers().load(offset, [&store, held](const Status& loaded) {
+    store.shard().post([&store, pending = std::exchange(*held, {}), loaded] {
+      const Status started = loaded.ok() ? store.async().fetch(pending) : loaded;
+      if (!started.ok()) pending.reply(started.error());
+    });
+  });
+}
 
 /// A blocking append. It lives on the caller's stack.
 class BlockingAppend final : public AppendOp {
@@ -322,6 +336,29 @@ Result<Offset> Log::roll() {
   return wait_for<Offset>(core_->route(), [&](std::function<void(Result<Offset>)> done) {
     core_->roll(std::move(done));
   });
+}
+
+std::optional<Result<FetchPage>> Log::fetch_async(
+    const FetchRequest& request, FetchBuffer& buffer,
+    std::function<void(Result<FetchPage>)> done) const {
+  if (std::optional<Result<FetchPage>> page = try_fetch(request, buffer)) return page;
+  const std::shared_ptr<StoreCore> store = store_;  // the callback may drop this handle
+  PendingFetch pending{core_, request, &buffer, make_reply(store->shard(), std::move(done))};
+  if (core_->tiers().is_remote(request.offset)) {
+    fetch_after_download(*store, std::move(pending));
+    return std::nullopt;
+  }
+  pending.download = [&core = *store](PendingFetch fetch) {
+    fetch_after_download(core, std::move(fetch));
+  };
+  const Status started = store->async().fetch(std::move(pending));
+  if (!started.ok()) return Result<FetchPage>(started.error());
+  return std::nullopt;
+}
+
+Status Log::close() {
+  const std::shared_ptr<StoreCore> store = store_;  // a callback may drop this handle
+  return store->close_log(core_);
 }
 
 Offset Log::file_end() const {

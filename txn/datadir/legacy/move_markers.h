@@ -9,12 +9,9 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
-namespace oncelog {
+#include "storage/internal/own_files.h"
 
-/// Marks the destination until the source has lost its name.
-inline constexpr std::string_view kMovedFile = "oncelog.moved";
-/// Marks a source whose move may have been committed. It holds the destination data directory.
-inline constexpr std::string_view kMovingFile = "oncelog.moving";
+namespace oncelog {
 
 Result<bool> is_legacy_move_destination(FileSystem& files, const std::string& directory);
 

@@ -1,5 +1,5 @@
 // The revisions of settings: their order and their text.
-#include "txn/log/state/settings_history.h"
+#include "txn/log/settings/settings_history.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,5 +1,5 @@
 // Compares each listed value with the one that was last listed, and then with the stored one.
-#include "txn/log/state/listed_settings.h"
+#include "txn/log/settings/listed_settings.h"
 
 #include <array>
 #include <cstdint>

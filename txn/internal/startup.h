@@ -1,6 +1,4 @@
 // Opening a store with many logs: progress reports, prefetching, and a trial without a full replay.
-//
-// STABILITY  internal
 #pragma once
 
 #include <cstdint>

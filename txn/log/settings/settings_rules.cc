@@ -22,13 +22,13 @@
 //
 // `origin.kept` has the protective overrides: values that replace a default so that records are
 // not deleted. Setting a value explicitly removes its protective override.
-#include "txn/log/state/settings_rules.h"
+#include "txn/log/settings/settings_rules.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include "txn/log/state/settings_history.h"
+#include "txn/log/settings/settings_history.h"
 
 namespace oncelog {
 namespace {

@@ -15,9 +15,9 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
-namespace oncelog {
+#include "storage/internal/own_files.h"
 
-inline constexpr std::string_view kTempPrefix = "oncelog.tmp.";
+namespace oncelog {
 
 /// "oncelog.tmp.<name>", followed by ".part" if Kafka would otherwise try to load the file.
 /// Temporary files are recognised by the prefix alone.

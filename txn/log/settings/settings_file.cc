@@ -1,5 +1,5 @@
 // A state file with lines of name=value: the values in effect, and then their origin.
-#include "txn/log/state/settings_file.h"
+#include "txn/log/settings/settings_file.h"
 
 #include <cstdint>
 #include <map>
@@ -10,7 +10,7 @@
 
 #include "storage/base/unknown_version.h"
 #include "storage/base/xxh3.h"
-#include "txn/log/state/settings_rules.h"
+#include "txn/log/settings/settings_rules.h"
 
 namespace oncelog {
 namespace {

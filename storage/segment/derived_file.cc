@@ -1,11 +1,10 @@
 // Replaces small files atomically and reads them with a size limit.
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 
 #include <algorithm>
 #include <memory>
 #include <utility>
 
-#include "index/sidecar.h"
 #include "storage/io/os_error.h"
 #include "storage/segment/file_names.h"
 

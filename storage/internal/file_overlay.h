@@ -2,8 +2,6 @@
 // implementations of `File`, such as journal views and dry runs.
 //
 // THREADS  one thread while it is written; any thread once it is constant.
-//
-// STABILITY  stable
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Chooses names that Kafka ignores.
-#include "recovery/inspect/name_fixes.h"
+#include "recovery/legacy/name_fixes.h"
 
 #include <set>
 #include <utility>

@@ -1,10 +1,10 @@
 // Interprets `oncelog.moved` and `oncelog.moving`.
-#include "txn/datadir/legacy_move_markers.h"
+#include "txn/datadir/legacy/move_markers.h"
 
 #include <cstdint>
 #include <vector>
 
-#include "index/derived_file.h"
+#include "storage/segment/derived_file.h"
 
 namespace oncelog {
 
