@@ -345,8 +345,7 @@ std::vector<std::byte> encode_sidecar_state(const Sidecar& sidecar) {
              sidecar.producers.size() * (kProducerBytesMin + kBatchBytes) +
              sidecar.snapshots.size() * kSnapshotBytes + recent.size() * kRecentBatchBytes);
   out.put_bytes(std::as_bytes(std::span(kSidecarMagic)));
-  // The lowest possible version, so that earlier releases can read it.
-  out.put(recent.empty() ? kSidecarVersionWithoutBatches : kSidecarVersion);
+  out.put(kSidecarVersion);
   out.put(std::uint64_t{0});  // the hash, set below
   out.put(sidecar.log_start);
   for (const std::vector<SidecarSegment>* segments : {&sidecar.sealed, &sidecar.replaced}) {
@@ -373,7 +372,7 @@ std::vector<std::byte> encode_sidecar_state(const Sidecar& sidecar) {
     out.put(entry.epoch);
     out.put(entry.start_offset);
   }
-  if (!recent.empty()) put_recent_batches(out, recent);
+  put_recent_batches(out, recent);
   store_be(out.written(), kHashAt, xxh3_64(out.written().subspan(kBodyAt)));
   return std::move(out).take();
 }

@@ -26,6 +26,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   compaction/pending_swaps_test.cc
   compaction/truncate_compacted_test.cc
   datadir/file_removal_test.cc
+  datadir/format_version_test.cc
   datadir/full_disk_support.cc
   datadir/full_disk_test.cc
   datadir/left_journal_test.cc

@@ -139,6 +139,7 @@ Status DataDir::read(std::vector<std::string>& notes) {
     ONCELOG_TRY_ASSIGN(is_borrowed_,
                        has_partition_in_state(files_, options_.path, DirectoryState::kLive));
   }
+  ONCELOG_TRY(format_.load());
   ONCELOG_TRY(reserve_.open());
   for (Checkpoint* const file : {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_})
     ONCELOG_TRY(file->load(files_, options_.path, options_.maintenance, notes));
@@ -204,6 +205,11 @@ Status DataDir::begin(const MetaProperties& identity) {
   // An offline tool does not format a directory with partitions.
   if (!meta_ && !is_borrowed_) ONCELOG_TRY(write_meta(identity));
   return mark_unclean();
+}
+
+Status DataDir::upgrade_format() {
+  const Status stored = format_.store_if_room();
+  return !stored.ok() && stored.error().code == ErrorCode::kDiskFull ? Status{} : stored;
 }
 
 Status DataDir::write_meta(const MetaProperties& meta) {

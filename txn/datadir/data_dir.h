@@ -23,6 +23,7 @@
 #include "storage/internal/own_files.h"
 #include "storage/scheduler/io_scheduler.h"
 #include "txn/datadir/checkpoint_file.h"
+#include "txn/datadir/format_version.h"
 #include "txn/datadir/replayed_journal.h"
 #include "txn/datadir/reserve.h"
 
@@ -45,7 +46,8 @@ class DataDir {
     bool copies_checkpoints = false;
   };
   /// Creates the directory if it is missing, locks it and reads its files without changing them.
-  /// Errors: kLocked if it is already locked, kDamaged for an invalid meta.properties.
+  /// Errors: kLocked if it is already locked, kDamaged for an invalid meta.properties or format
+  /// version, and kUnsupportedFormat for a later version.
   static Result<std::unique_ptr<DataDir>> open(FileSystem& files, const Options& options,
                                                std::vector<std::string>& notes);
   /// Creates meta.properties if it is missing, and durably removes the clean-shutdown marker, so
@@ -141,6 +143,10 @@ class DataDir {
   /// Calls `write` if a failed truncation or deletion may have left offsets of this log in the
   /// files that contradict those in memory. Call it before the log is opened with the latter.
   Status reconcile(const TopicPartition& name);
+  FormatVersion& format() { return format_; }
+  /// Stores the format version for a writer that must also work on a full disk, where this succeeds
+  /// without it.
+  Status upgrade_format();
   Reserve& reserve() { return reserve_; }
   const Reserve& reserve() const { return reserve_; }
   /// Tests the disk by writing a checkpoint file, even if it is unchanged.
@@ -199,6 +205,7 @@ class DataDir {
   std::optional<MetaProperties> meta_;
   const std::unique_ptr<ReplayedJournal> replayed_journal_;
   Reserve reserve_;
+  FormatVersion format_{files_, options_.path};
   std::atomic<bool> has_failed_{false};
   std::atomic<bool> last_write_failed_{false};
   std::atomic<bool> wants_probe_{false};

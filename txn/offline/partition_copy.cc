@@ -15,10 +15,12 @@
 #include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
+#include "txn/datadir/format_version.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
+#include "txn/log/copy/restricted_files.h"
 #include "txn/store/transaction_guard.h"
 
 namespace oncelog {
@@ -157,6 +159,7 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   if (!listing.is_data_dir)
     return make_error(ErrorCode::kInvalidArgument, "not a data directory").at(path);
   ONCELOG_TRY(checkpointed.status());
+  ONCELOG_TRY(refuse_later_format(files, listing.data_dir));
   if (files.stat(unfinished_copy_path(listing.data_dir)).ok()) {
     return make_error(ErrorCode::kDamaged,
                       "the source is an unfinished backup or restore; to copy the partitions that "
@@ -206,6 +209,8 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const CopyOptions& options) {
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
+  ONCELOG_TRY_ASSIGN(const std::string source, io.files().absolute_path(path));
+  ONCELOG_TRY(refuse_later_format(io.files(), data_dir_above(source)));
   return copy_one_partition(io, path, destination, options);
 }
 

@@ -10,6 +10,7 @@
 #include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
+#include "txn/datadir/format_version.h"
 #include "txn/datadir/startup_scan.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/remote/uploaded_part.h"
@@ -220,6 +221,7 @@ Result<std::shared_ptr<ReadOnlyStore>> ReadOnlyStore::open(const ReadOnlyOptions
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> io, options.io ? options.io : make_system_io());
   for (const std::string& path : options.data_dirs) {
     ONCELOG_TRY(io->files().stat(path).status());
+    ONCELOG_TRY(refuse_later_format(io->files(), path));
     if (const auto entries = io->files().list(path); entries.ok())
       ONCELOG_TRY(refuse_unfinished_copy(path, *entries));
   }

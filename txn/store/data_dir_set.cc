@@ -310,6 +310,7 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
     notes_.push_back(data_dir.path() + ": " + to_string(loss));
     events_.emit(StoreEvent::Kind::kDamaged, {}, notes_.back());
   }
+  ONCELOG_TRY(data_dir.upgrade_format());  // after the replay, which needs the space more
   return format(data_dir, identity);
 }
 

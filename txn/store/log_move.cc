@@ -43,6 +43,7 @@ LogMove::LogMove(Io& io, Catalog& catalog, LogCore& log, DataDir& from, const Lo
 }
 
 Status LogMove::run(const IsWanted& is_wanted) {
+  ONCELOG_TRY(to_.format().store_if_room());
   ONCELOG_TRY(create_staging_directory());
   MoveCopy copy(files_, log_, staging_);
   Status moved = copy.copy_ahead(is_wanted);

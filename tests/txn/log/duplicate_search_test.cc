@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "index/sidecar.h"
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
 #include "storage/format/sequence.h"
@@ -189,15 +190,14 @@ TEST_F(DuplicateSearch, AnOpeningWithoutItKeepsTheHashes) {
   EXPECT_EQ(must_append(*log_, batch_of(0)), 0);
 }
 
-TEST_F(DuplicateSearch, ACompactedLogKeepsASidecarOfVersion4) {
+TEST_F(DuplicateSearch, ACompactedLogStoresItsHashesToo) {
   log_ = store_.open_log({.cleanup_compact = true, .duplicate_search = true}, "c");
   must_append(*log_, numbered(batch_of(0), 0), as_replica());
 
   ASSERT_OK(log_->close());
 
-  EXPECT_EQ(load_be<std::int32_t>(
-                store_.disk().read_file(log_->directory() + "/oncelog.sidecar").value(), 8),
-            4);
+  const auto bytes = store_.disk().read_file(log_->directory() + "/oncelog.sidecar").value();
+  EXPECT_EQ(decode_sidecar(bytes).value().recent_batches.all().size(), 1U);
 }
 
 TEST_F(DuplicateSearch, FindsTheLastBatchesOfAFormerLeaderAtAnyDistanceWithoutIo) {

@@ -9,6 +9,7 @@
 #include "oncelog/log_settings.h"
 
 #include "recovery/inspect/recorded_loss.h"
+#include "storage/internal/own_files.h"
 #include "storage/journal/journal_loss.h"
 #include "tools/torture/store/steps.h"
 
@@ -205,7 +206,16 @@ void check_broker_epoch(Node& node) {
 }
 
 /// Returns false if corruption prevents the start.
+/// The next start then upgrades the data directories, as it does those of release 0.1.9.
+void remove_format_versions(Node& node) {
+  for (const std::string& path : node.machine.disk().paths()) {
+    if (path.ends_with(kFormatFile) && node.machine.disk().remove_file('/' + path).ok())
+      node.trace("  without /" + path);
+  }
+}
+
 bool try_start(Node& node, sim::Random& random, bool resolves_transactions) {
+  if (node.known.last_id % 8 == 5) remove_format_versions(node);
   if (!open_store(node, random)) return true;
   for (std::size_t log = 0; log < node.swarm.all_logs(); ++log)
     node.session.notes[log].may_alarm = review_faults(node, log);

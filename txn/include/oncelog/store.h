@@ -121,6 +121,7 @@ class Store : public std::enable_shared_from_this<Store> {
  public:
   /// Locks the data directories, replays journals left by a crash and durably removes the
   /// clean-shutdown markers. It opens no log. Unknown directories are kept and listed in `notes`.
+  /// It stores the format version, after which releases before 0.2.0 refuse the directories.
   ///
   /// A directory that is missing, or whose disk fails, is taken offline with a kDirectoryFailed
   /// event, and the store opens with the others. Its logs are offline until it returns or is
@@ -136,8 +137,9 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kLocked: another store or process has locked a directory.
   /// - kPolicyViolation: a directory is an unfinished backup or restore.
   /// - kAlreadyExists: two data directories contain the same partition.
-  /// - kDamaged: a meta.properties or catalog is invalid, or a corrupt journal leaves no usable
-  ///   directory.
+  /// - kDamaged: a meta.properties, format version or catalog is invalid, or a corrupt journal
+  ///   leaves no usable directory.
+  /// - kUnsupportedFormat: a later release has opened a directory.
   /// - kIo, kDiskFull: a directory cannot be created or accessed, or all of them have failed.
   static Result<std::shared_ptr<Store>> open(const StoreOptions& options);
   explicit Store(std::shared_ptr<StoreCore> core);

@@ -176,7 +176,7 @@ void Appender::append(AppendOp& op) {
   writer_.segment_writer().prefetch();
   segments_.active_segment().prefetch();
   const bool has_room = writer_.segment_writer().queued_bytes() == 0 && waiting_.empty() &&
-                        !env_.data_dir->reserve().is_full();
+                        !env_.data_dir->reserve().is_full() && env_.data_dir->format().is_stored();
   has_room && !tasks_.is_linked() ? accept(op) : admit(op);
 }
 
@@ -222,7 +222,13 @@ Status Appender::check_room(const AppendOp& op, std::int64_t queued) const {
 
 Status Appender::check_space(const AppendOp& op) const {
   const bool is_coordinator = op.options.origin == AppendOrigin::kCoordinator;
-  if (is_coordinator || !env_.data_dir->reserve().is_full()) return {};
+  if (is_coordinator) return {};
+  if (!env_.data_dir->reserve().is_full()) {
+    // This writes only if the disk was full when the store first opened the directory.
+    FormatVersion& format = env_.data_dir->format();
+    Status stored = format.is_stored() ? Status{} : format.store_if_room();
+    if (stored.ok() || stored.error().code != ErrorCode::kDiskFull) return stored;
+  }
   std::string message = "the disk is full: appends resume when space is available";
   if (metadata_.options().cleanup_compact)
     message += "; with the program stopped, `oncelog compact` frees this log's obsolete records";

@@ -192,9 +192,7 @@ void LogWriter::when(LongPoll poll) {
 CapturedProducers LogWriter::capture_producers() const {
   CapturedProducers out;
   out.table = std::make_shared<const ProducerCopy>(producers_.producers());
-  // Release 0.1.4 ignores a sidecar with hashes, and then takes a replica's offset gaps for
-  // corruption.
-  if (!metadata_.options().cleanup_compact) out.recent_batches = producers_.recent_batches();
+  out.recent_batches = producers_.recent_batches();
   out.last_stable_offset = producers_.txns()
                                .first_unstable(segments_.local_start().offset)
                                .value_or(ends().accepted_end());

@@ -80,7 +80,8 @@ Status DataDirCopy::begin() {
   std::vector<std::string> notes;
   ONCELOG_TRY_ASSIGN(data_dir_, DataDir::open(files_, {to_}, notes));
   ONCELOG_TRY(files_.open(unfinished_copy_path(to_), OpenMode::kCreateExclusive).status());
-  return files_.sync_directory(to_);
+  ONCELOG_TRY(files_.sync_directory(to_));
+  return data_dir_->format().store();
 }
 
 Status DataDirCopy::finish(const std::vector<MissingPartition>& missing) {

@@ -286,6 +286,7 @@ class LogBackup {
     // A killed deletion may have freed the name without syncing. That log must not come back under
     // the copy's checkpoints.
     ONCELOG_TRY(files_.sync_directory(data_dir_));
+    ONCELOG_TRY(destination_->format().store());
     ONCELOG_TRY(destination_->forget(name_));
     has_only_checkpoints_ = true;
     set_checkpoints(log, copy);

@@ -21,7 +21,7 @@ struct NumberOption {
   std::int64_t LogOptions::*member;
   std::int64_t min;
   std::int64_t max;
-  bool omits_default = false;  // so that earlier releases can read the settings of other logs
+  bool omits_default = false;  // only the settings of a tiered log, and its manifest, list these
 };
 
 constexpr std::int64_t kInt32Max = 2147483647;

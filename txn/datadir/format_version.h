@@ -1,0 +1,49 @@
+// The format version of a data directory, which makes a release refuse the directories of later
+// ones.
+//
+// INVARIANTS  The version is durable before the directory gets a client's or a leader's batch, or a
+// file in a layout that release 0.1.9 cannot read. A full disk can postpone it, so the writer of
+// such a layout must check `is_stored`.
+// FORMAT  docs/internals/file-formats.md#format-version
+// THREADS  any thread. All functions but `is_stored` block.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+namespace oncelog {
+
+/// For a reader that changes nothing: kUnsupportedFormat if the directory has a later version. A
+/// corrupt or unreadable version does not keep it from the records.
+Status refuse_later_format(FileSystem& files, const std::string& data_dir);
+
+class FormatVersion {
+ public:
+  FormatVersion(FileSystem& files, std::string data_dir)
+      : files_(files), data_dir_(std::move(data_dir)) {}
+
+  /// A directory of an earlier release, or of Kafka, has no version. Errors: kUnsupportedFormat for
+  /// a later version, kDamaged for a corrupt one, and kIo.
+  Status load();
+  bool is_stored() const { return is_stored_.load(std::memory_order_acquire); }
+  /// Stores the version durably, unless it is stored.
+  Status store();
+  /// As `store`, but fails with kDiskFull instead of taking the last space of a directory with
+  /// logs. A deletion needs that space for its checkpoints before it frees any.
+  Status store_if_room();
+
+ private:
+  Status save();
+
+  FileSystem& files_;
+  const std::string data_dir_;
+  std::mutex mutex_;  // serialises the saves
+  std::atomic<bool> is_stored_{false};
+};
+
+}  // namespace oncelog
