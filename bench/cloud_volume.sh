@@ -98,8 +98,6 @@ measure() {
   [[ -z $save ]] || jq -cf "$(dirname "$0")/without_paths.jq" <<<"$json" >>"$save"
   printf '%-12s %-12s ' "$1" "$2"
   if [[ $1 == cold-read ]]; then
-    # An oncelog-raft-engine of release 0.1.8 or earlier reads only one log.
-    [[ $json == *'"cold_ms"'* ]] || json=${json//\"read_/\"cold_}
     record "$1 $2" "$json" cold_ms 1
     record "$1 $2" "$json" cold_bytes 1e-6
     record "$1 $2" "$json" cold_device_bytes 1e-6

@@ -140,7 +140,7 @@ def parse_many_logs(run: dict[str, Any]) -> Figures:
         for engine in objects(result, "engines"):
             # The appends before a cold read only fill the logs. Their rate is not drawn, so the
             # warnings about that rate do not apply.
-            if "read_ms" in engine:
+            if "cold_ms" in engine:
                 yield parse_cold_read(run, logs, engine)
                 continue
             refuse_warnings(result)
@@ -154,14 +154,10 @@ def parse_cold_read(
 ) -> tuple[Row, dict[str, Any], str, float]:
     if run["rounds"] != 1:
         raise InputError(f"a cold read has {run['rounds']} rounds; expected a line for each")
-    count, prefix = (
-        (positive(engine, "cold_logs"), "cold") if "cold_logs" in engine else (1, "read")
-    )
-    detail = f"{count:,} of {logs:,} logs"
-    if prefix == "cold":
-        detail += "; RocksDB fully compacted"
+    count = positive(engine, "cold_logs")
+    detail = f"{count:,} of {logs:,} logs; RocksDB fully compacted"
     row = Row((LOG_SECTION, 1, logs, count), "Cold read", detail, "MB/s", LOG_ENGINES)
-    return row, engine, f"{prefix}_bytes", 1e-3 / positive(engine, f"{prefix}_ms")
+    return row, engine, "cold_bytes", 1e-3 / positive(engine, "cold_ms")
 
 
 def parse_restart(run: dict[str, Any]) -> Figures:

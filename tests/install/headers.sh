@@ -9,10 +9,6 @@ read -ra flags <<<"$(pkg-config --cflags oncelog-c)"
 compilers=(g++)
 if command -v clang++ >/dev/null; then compilers+=(clang++); fi
 
-# These compiled as C++17 in 0.1.8. So did the C API.
-cxx17_headers=(completion_queue.h internal_partitions.h io_class.h metrics.h response_error.h
-  result.h stall_detector.h transaction_state.h)
-
 fail() {
   echo "FAILED  $*"
   exit 1
@@ -56,12 +52,12 @@ expect_clear_error() {
     fail "$1 -std=$2 $3: ${#errors[@]} errors, the first: ${errors[0]-}"
 }
 
-# As C++14, the default of clang 14, even the headers for C++17 have errors, so they must come later.
+# C++14 is the default of clang 14.
 check_old_standard() {
   local path header compiler
   for path in "$prefix"/include/oncelog/*.h; do
     header=${path##*/}
-    [[ " c.h version.h ${cxx17_headers[*]} " == *" $header "* ]] ||
+    [[ " c.h version.h " == *" $header "* ]] ||
       expect_clear_error g++ c++14 "$header"
   done
   for compiler in "${compilers[@]}"; do
@@ -73,7 +69,6 @@ check_old_standard() {
 check_accepted_standards() {
   local compiler
   for compiler in "${compilers[@]}"; do
-    printf '#include <oncelog/%s>\n' "${cxx17_headers[@]}" | compile "$compiler" c++ c++17 c.h
     compile "$compiler" c++ c++11 c.h </dev/null
     compile "$compiler" c c99 c.h -pedantic-errors </dev/null
     compile "$compiler" c++ c++2a oncelog.h </dev/null

@@ -232,13 +232,7 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
     figures.add_to(engine, "p99_us", &RunFigures::p99_us);
     figures.add_to(engine, "cpu_us", &RunFigures::cpu_us);
     if (row.has_cold_read()) {
-      figures.add_to(engine, "read_ms", &RunFigures::read_ms);
-      figures.add_to(engine, "read_bytes", &RunFigures::read_bytes);
-      figures.add_to(engine, "read_device_bytes", &RunFigures::read_device_bytes);
-    }
-    // An oncelog-raft-engine of release 0.1.8 or earlier reads only one log.
-    if (const double logs = figures.median_of(&RunFigures::cold_logs); logs > 0) {
-      engine.set("cold_logs", static_cast<std::int64_t>(logs));
+      engine.set("cold_logs", static_cast<std::int64_t>(figures.median_of(&RunFigures::cold_logs)));
       figures.add_to(engine, "cold_ms", &RunFigures::cold_ms);
       figures.add_to(engine, "cold_bytes", &RunFigures::cold_bytes);
       figures.add_to(engine, "cold_device_bytes", &RunFigures::cold_device_bytes);

@@ -44,7 +44,6 @@ Result<Backend> open_backend(StoreOptions of_store, const oncelog_backend_option
     of_store.listener = import_listener(store.owner, given.listener, given.context, store.queue);
   ONCELOG_TRY_ASSIGN(Backend backend, Backend::open(of_store, topics, options));
   store.owner->adopt(backend.store, of_store);
-  store.owner->batching_producers = backend.batching_producers;
   return backend;
 }
 

@@ -219,7 +219,6 @@ Result<StoreOptions> store_options(const oncelog_config* config, StoreOptions op
   settings.number("broker.epoch", options.broker_epoch, -1);
   settings.number("journal.bytes.max", options.journal_bytes_max, 0);
   settings.number("journal.memory.bytes", options.journal_memory_bytes, 0);
-  settings.number("journal.logs.min", options.journal_logs_min, 1);
   settings.number("queue.memory.bytes", options.queue_memory_bytes, 4096);
   settings.number("index.memory.bytes", options.index_memory_bytes, 0);
   settings.number("close.maintenance.ms", options.close_maintenance_ms, 0);

@@ -47,7 +47,6 @@ struct SharedStore : OwningProcess {
   std::shared_ptr<ObjectStore> bucket;  ///< can be null
   bool caller_driven = false;
   std::atomic<bool> polling = false;
-  bool batching_producers = false;  ///< see Backend
 };
 
 /// An inherited handle is leaked: its destructor would wait for threads that the child does not

@@ -248,7 +248,7 @@ oncelog_error* oncelog_offsets_expire(oncelog_offsets* offsets, oncelog_in_use_p
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(offsets);
     if (in_use == nullptr) return export_count(offsets->offsets->expire(), count);
-    return export_count(offsets->offsets->expire_by_topic(import_in_use(in_use, context)), count);
+    return export_count(offsets->offsets->expire(import_in_use(in_use, context)), count);
   });
 }
 
@@ -282,7 +282,7 @@ oncelog_error* oncelog_offsets_expire_async(oncelog_offsets* offsets,
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(offsets);
     return start_async(*offsets, done, context, [&](auto callback) {
-      offsets->offsets->expire_by_topic(import_in_use(in_use, in_use_context), std::move(callback));
+      offsets->offsets->expire(import_in_use(in_use, in_use_context), std::move(callback));
     });
   });
 }

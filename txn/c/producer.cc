@@ -47,7 +47,6 @@ oncelog_error* oncelog_producer_open(oncelog_coordinator* coordinator, oncelog_o
     ONCELOG_REQUIRE_OUTPUT(producer);
     ONCELOG_REQUIRE(coordinator);
     Backend backend{coordinator->owner->store, coordinator->coordinator};
-    backend.batching_producers = coordinator->owner->batching_producers;
     ONCELOG_TRY_ASSIGN(backend.offsets, offset_store_of(*coordinator->owner, offsets));
     ONCELOG_TRY_ASSIGN(ProducerOptions options, producer_options(config));
     ONCELOG_TRY_ASSIGN(auto opened, Producer::open(std::move(backend), std::move(options)));

@@ -161,7 +161,7 @@ Result<Backend> Backend::open(const StoreOptions& store_options,
                       "CoordinatorOptions::cluster; open the components separately");
   }
   ONCELOG_TRY_ASSIGN(const ListedTopics listed, index_topics(topics));
-  Backend backend{.batching_producers = true};
+  Backend backend;
   ONCELOG_TRY_ASSIGN(backend.store, Store::open(store_options));
   const Status opened = open_components(backend, listed, options);
   if (opened.ok()) return backend;

@@ -27,8 +27,7 @@ Result<std::unique_ptr<Producer>> Producer::open(Backend backend, ProducerOption
   if (options.two_phase && options.transactional_id.empty())
     return make_error(ErrorCode::kInvalidArgument, "two-phase commit requires a transactional id");
   // A transaction ends with a call that sends or discards its batches, so they need no timer.
-  if (backend.batching_producers && !options.transactional_id.empty() && options.linger_ms == 0)
-    options.linger_ms = kUnlimited;
+  if (!options.transactional_id.empty() && options.linger_ms == 0) options.linger_ms = kUnlimited;
   auto core = std::make_unique<ProducerCore>(std::move(backend), std::move(options));
   ONCELOG_TRY(core->init());
   return std::make_unique<Producer>(std::move(core));

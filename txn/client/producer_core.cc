@@ -88,8 +88,7 @@ class ClaimScope {
 }  // namespace
 
 ProducerCore::ProducerCore(Backend backend, ProducerOptions options)
-    : reports_abandoned_(backend.batching_producers),
-      session_(std::move(backend), std::move(options),
+    : session_(std::move(backend), std::move(options),
                [this] { return sender_.count_recoveries(); }) {}
 
 Status ProducerCore::init() {
@@ -510,7 +509,7 @@ void ProducerCore::abandon() {
       static_cast<void>(sender_.deliver(batches));
     std::ranges::move(discard_batches(failure_.error()), std::back_inserter(batches));
     unsent_.on_destroyed(batches);
-    if (reports_abandoned_) static_cast<void>(run_callbacks(batches));
+    static_cast<void>(run_callbacks(batches));
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
   for (const std::shared_ptr<TableClaim>& table : tables_)

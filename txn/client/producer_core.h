@@ -92,7 +92,6 @@ class ProducerCore {
   Status end(bool commit);
   void on_ended(bool commit);
 
-  const bool reports_abandoned_;  // see Backend::batching_producers
   const CommitWatchers::Writer writer_ = CommitWatchers::new_writer();
   ProducerSession session_;
   Partitioner partitioner_{session_.options().batch_bytes};

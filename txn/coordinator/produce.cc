@@ -16,6 +16,7 @@
 
 #include "storage/base/assert.h"
 #include "txn/coordinator/coordinator_core.h"
+#include "txn/internal/produce_error.h"
 #include "txn/log/log_errors.h"
 #include "txn/records/internal_records.h"
 #include "txn/shard/shard_calls.h"

@@ -6,6 +6,8 @@
 
 #include "oncelog/transaction_coordinator.h"
 
+#include "txn/internal/produce_error.h"
+
 namespace oncelog {
 namespace {
 

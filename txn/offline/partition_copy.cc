@@ -188,17 +188,6 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   return naming_missing(std::move(error), result.missing);
 }
 
-Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string& path,
-                                                       const std::string& data_dir,
-                                                       const CopyOptions& options) {
-  ONCELOG_TRY_ASSIGN(DataDirectoryCopy copy, back_up_data_directory(io, path, data_dir, options));
-  if (copy.missing.empty()) return std::move(copy.partitions);
-  const Error& first = copy.missing.front().reason;
-  return naming_missing(
-      make_error(first.code, "the copy is incomplete").with_cause_of(first).at(data_dir),
-      copy.missing);
-}
-
 Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const std::string& data_dir) {
   return copy_partition_directory(io, path, data_dir, {});

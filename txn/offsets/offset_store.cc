@@ -514,19 +514,18 @@ Result<std::size_t> OffsetStore::expire(
     const std::function<bool(const std::string& group)>& in_use) {
   std::optional<std::string> last_group;  // `in_use` is called at most once per group
   bool is_used = false;
-  return expire_by_topic([&](const std::string& group, const std::string&) {
+  return expire([&](const std::string& group, const std::string&) {
     if (in_use && std::exchange(last_group, group) != group) is_used = in_use(group);
     return is_used;
   });
 }
 
-Result<std::size_t> OffsetStore::expire_by_topic(const TopicInUse& in_use) {
+Result<std::size_t> OffsetStore::expire(const TopicInUse& in_use) {
   return core_->remove_and_wait(core_->loaded(),
                                 expired_offsets(in_use, core_->now_ms(), core_->options()));
 }
 
-void OffsetStore::expire_by_topic(const TopicInUse& in_use,
-                                  std::function<void(Result<std::size_t>)> done) {
+void OffsetStore::expire(const TopicInUse& in_use, std::function<void(Result<std::size_t>)> done) {
   core_->remove(core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options()),
                 std::move(done));
 }

@@ -184,25 +184,13 @@ RemoteOwner Log::remote_owner() const {
   return owner;
 }
 
-Status Store::delete_remote(const RemoteLogId& log) {
-  ONCELOG_TRY(check_not_in_callback());
-  return delete_unless_open(*core_, log, std::nullopt);
-}
-
-void Store::delete_remote(const RemoteLogId& log, std::function<void(Status)> done) {
-  const auto call = [log](StoreCore& store) {
-    return delete_unless_open(store, log, std::nullopt);
-  };
-  start_on_pool(*core_, RemoteServices::Pool::kDeletions, call, std::move(done));
-}
-
-Status Store::delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner) {
+Status Store::delete_remote(const RemoteLogId& log, const std::optional<RemoteOwner>& owner) {
   ONCELOG_TRY(check_not_in_callback());
   return delete_unless_open(*core_, log, owner);
 }
 
-void Store::delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner,
-                             std::function<void(Status)> done) {
+void Store::delete_remote(const RemoteLogId& log, std::function<void(Status)> done,
+                          const std::optional<RemoteOwner>& owner) {
   const auto call = [log, owner](StoreCore& store) {
     return delete_unless_open(store, log, owner);
   };

@@ -1,4 +1,4 @@
-// Rejects an older language standard. Each header that needs C++20 includes this before any other
+// Rejects an older language standard. Each C++ header includes this before any other
 // of oncelog's.
 //
 // STABILITY  stable

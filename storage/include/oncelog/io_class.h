@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "oncelog/cxx20.h"
+
 namespace oncelog {
 
 enum class IoClass : std::uint8_t {

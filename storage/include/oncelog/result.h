@@ -13,6 +13,8 @@
 #include <string_view>
 #include <utility>
 
+#include "oncelog/cxx20.h"
+
 namespace oncelog {
 
 /// The kind of an error. `kafka_error_of` maps it to the Kafka protocol, and `to_string` to the

@@ -12,6 +12,8 @@
 #include <optional>
 #include <string>
 
+#include "oncelog/cxx20.h"
+
 namespace oncelog {
 
 /// Waiting and preemption do not count. Reading a thread's CPU time is a system call, so it is done

@@ -30,14 +30,14 @@ TEST(ManyLogs, EachEngineReadsTheWholeWarmUpOfItsOnlyLog) {
   for (const Json& engine : engines) {
     const std::string name(engine["name"].as_string());
     if (name == "limit" || name == "two-copy baseline") {
-      EXPECT_EQ(engine.find("read_bytes"), nullptr) << name;
+      EXPECT_EQ(engine.find("cold_bytes"), nullptr) << name;
     } else {
-      EXPECT_GT(number_in(engine, "read_bytes"), 3 << 20) << name;
+      EXPECT_GT(number_in(engine, "cold_bytes"), 3 << 20) << name;
     }
   }
 }
 
-TEST(ManyLogs, EachEngineReadsEveryOtherOf256LogsAndReportsTheFirstByItself) {
+TEST(ManyLogs, EachEngineReadsEveryOtherOf256Logs) {
   const ProgramRun ran = tools::run_program(
       text("bench compare --workload many-logs --logs 256 --journal-mib 16 --warm-up-mib 8 "
            "--cold-read --ms 10 --rounds 1 --json --dir {}",
@@ -47,14 +47,11 @@ TEST(ManyLogs, EachEngineReadsEveryOtherOf256LogsAndReportsTheFirstByItself) {
   const Json summary = parse_json(ran.out).value();
   int readers = 0;
   for (const Json& engine : summary["results"].items().at(0)["engines"].items()) {
-    if (engine.find("read_ms") == nullptr) continue;
+    if (engine.find("cold_ms") == nullptr) continue;
     ++readers;
     EXPECT_EQ(engine["cold_logs"].as_integer(), 128) << to_text(engine);
     // Each log has a random share, of at least 32 appends on average.
     EXPECT_GT(number_in(engine, "cold_bytes"), 3 << 20) << to_text(engine);
-    EXPECT_GT(number_in(engine, "cold_bytes"), 50 * number_in(engine, "read_bytes"))
-        << to_text(engine);
-    EXPECT_GT(number_in(engine, "cold_ms"), number_in(engine, "read_ms")) << to_text(engine);
   }
   EXPECT_GE(readers, 2);
 }

@@ -38,15 +38,15 @@ TEST(BucketSettings, ChooseTheBucketAndAreDescribed) {
   EXPECT_EQ(described["log.local.retention.ms"], "5");
 }
 
-TEST(BucketSettings, WarnIfOnlyOneOfTheTwoIsSet) {
-  for (const BrokerSettings& half : {BrokerSettings{{"remote.storage.url", "file:///bucket"}},
-                                     {{"remote.log.storage.system.enable", "true"}}}) {
-    BrokerOptions options;
-    const auto warnings = apply_settings(options, half);
-    ASSERT_OK(warnings);
-    EXPECT_EQ(options.remote.store, nullptr);
-    EXPECT_EQ(warnings->at(0).name, half.begin()->first);
-  }
+TEST(BucketSettings, WarnOfAnUnusedBucketAndRefuseAMissingOne) {
+  BrokerOptions options;
+  const auto warnings = apply_settings(options, {{"remote.storage.url", "file:///bucket"}});
+  ASSERT_OK(warnings);
+  EXPECT_EQ(options.remote.store, nullptr);
+  EXPECT_EQ(warnings->at(0).name, "remote.storage.url");
+
+  EXPECT_ERROR(ErrorCode::kInvalidArgument,
+               apply_settings(options, {{"remote.log.storage.system.enable", "true"}}));
 }
 
 TEST(BucketSettings, NameTheOneThatIsWrong) {

@@ -48,14 +48,14 @@ Names changing_functions() {
     TransactionCoordinator::close TransactionRecovery::finish
 
     OffsetStore::open OffsetStore::commit OffsetStore::remove OffsetStore::remove_topic
-    OffsetStore::expire OffsetStore::expire_by_topic OffsetStore::store_group
+    OffsetStore::expire OffsetStore::store_group
     OffsetStore::forget_group OffsetStore::store_consumer_group
 
     Producer::open Producer::send Producer::flush Producer::begin Producer::send_offsets
     Producer::commit Producer::abort Producer::prepare Producer::complete Consumer::commit
     Table::open Table::put Table::erase
 
-    copy_partition_directory copy_data_directory back_up_data_directory
+    copy_partition_directory back_up_data_directory
     apply_repair repair_partitions accept_recorded_losses)");
 }
 
@@ -77,7 +77,7 @@ Names cluster_functions() {
   return names_in(R"(
     TransactionCoordinator::load TransactionCoordinator::unload
     TransactionCoordinator::set_under_min_isr
-    Store::delete_remote_as Store::renew_remote_heartbeat
+    Store::renew_remote_heartbeat
     OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 
@@ -96,7 +96,7 @@ Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
     Log::when_replicated Log::pause_uploads
-    Store::when_any Store::wait_any produce_error_of response_error_of transaction_version_of
+    Store::when_any Store::wait_any response_error_of transaction_version_of
     Log::start_verification Log::note_refusal Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt

@@ -9,6 +9,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tests/txn/catalog/two_directories.h"
+#include "tests/txn/copy/complete_backup.h"
 
 namespace oncelog::testing {
 namespace {
@@ -243,7 +244,7 @@ TEST_F(MissingDirectory, ABackupDoesNotMissAPartitionThatWasMovedByHand) {
   ASSERT_EQ(log_end_of(machine_, {"new", 0}), 0);
   ASSERT_OK(store().close());
 
-  EXPECT_OK(copy_data_directory(machine_.io(), "/b", "/backup"));
+  EXPECT_OK(back_up_completely(machine_.io(), "/b", "/backup"));
 }
 
 TEST_F(MissingDirectory, ARestoreIntoAReplacementDiskLeavesTheOtherLogsOffline) {

@@ -9,6 +9,7 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "tests/txn/catalog/two_directories.h"
+#include "tests/txn/copy/complete_backup.h"
 
 namespace oncelog::testing {
 namespace {
@@ -152,7 +153,7 @@ TEST_F(UnfinishedOperation, ACrashInADeletionDoesNotMakeBackupsReportALostPartit
   machine_.for_each_crash_state([&] { ASSERT_OK(store().delete_log(kNearLog)); },
                                 [](SimMachine& crashed) {
                                   ASSERT_OK(crashed.start({"/a", "/b"}));
-                                  EXPECT_OK(copy_data_directory(crashed.io(), "/a", "/backup"));
+                                  EXPECT_OK(back_up_completely(crashed.io(), "/a", "/backup"));
                                 });
 }
 

@@ -29,7 +29,7 @@ class ReplicatedOffsets : public ::testing::Test {
   Result<std::size_t> expire_on(std::size_t index) {
     cluster_.broker(index).sim.io().clock().advance_ms(OffsetStoreOptions().retention_ms);
     return cluster_.call<Result<std::size_t>>(
-        [&](auto done) { cluster_.broker(index).offsets->expire_by_topic({}, done); });
+        [&](auto done) { cluster_.broker(index).offsets->expire({}, done); });
   }
   /// Appends a record whose key is a record type and a one-letter group id, as Kafka does.
   void append_group_record(char type, char group, bool has_value = true) {
@@ -98,7 +98,7 @@ TEST_F(ReplicatedOffsets, OnlyTheLeaderExpiresOffsets) {
 TEST_F(ReplicatedOffsets, ExpirySparesAGroupWhoseCommitIsNotReplicatedYet) {
   cluster_.broker(0).sim.io().clock().advance_ms(OffsetStoreOptions().retention_ms);
   const Pending<Status> committed = start_commit(2);
-  const auto expire = [&](auto done) { cluster_.offsets().expire_by_topic({}, done); };
+  const auto expire = [&](auto done) { cluster_.offsets().expire({}, done); };
 
   EXPECT_EQ(*cluster_.call<Result<std::size_t>>(expire), 0U);
   EXPECT_TRUE(cluster_.await(committed).ok());

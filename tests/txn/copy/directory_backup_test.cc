@@ -15,6 +15,7 @@
 
 #include "tests/support/sim_machine.h"
 #include "tests/support/temp_directory.h"
+#include "tests/txn/copy/complete_backup.h"
 
 namespace oncelog::testing::directory_backup {
 namespace {
@@ -58,8 +59,8 @@ int count_shared_operations(int logs) {
     if (transfers && operation.path.ends_with("recovery-point-offset-checkpoint")) ++count;
   });
   EXPECT_OK(machine.store().back_up("/b"));
-  EXPECT_OK(copy_data_directory(machine.io(), "/b", "/c"));
-  EXPECT_OK(copy_data_directory(machine.io(), "/a", "/d"));  // in use, with a journal
+  EXPECT_OK(back_up_completely(machine.io(), "/b", "/c"));
+  EXPECT_OK(back_up_completely(machine.io(), "/a", "/d"));  // in use, with a journal
   machine.on_operation(nullptr);
   return count;
 }
@@ -121,7 +122,7 @@ TEST_F(CopyPermissions, AreThoseOfTheSourceInEveryKindOfCopy) {
 
   ASSERT_OK(store_->back_up(temp_.path("store")));
   ASSERT_OK(store_->find_log({long_topic(), 0}).value()->checkpoint_to(temp_.path("log")));
-  ASSERT_OK(copy_data_directory(*io_, source_, temp_.path("directory/")));
+  ASSERT_OK(back_up_completely(*io_, source_, temp_.path("directory/")));
 
   for (const char* const copy : {"store", "log", "directory"}) {
     EXPECT_EQ(mode_of(temp_.path(copy)), 0750U) << copy;
@@ -143,7 +144,7 @@ TEST_F(CopyPermissions, LetTheOwnerWriteTheCopyOfAReadOnlySource) {
   ASSERT_OK(store_->close());
   set_modes(0555, 0444);
 
-  ASSERT_OK(copy_data_directory(*io_, source_, temp_.path("copy"), {.hard_links = true}));
+  ASSERT_OK(back_up_completely(*io_, source_, temp_.path("copy"), {.hard_links = true}));
 
   expect_modes("copy", 0755, 0644);
 }

@@ -18,6 +18,7 @@
 #include "storage/journal/journal_loss.h"
 #include "storage/segment/derived_file.h"
 #include "tests/support/sim_machine.h"
+#include "tests/txn/copy/complete_backup.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -75,18 +76,18 @@ TEST_F(DirectoryCopy, ThatWasInterruptedIsRefusedAsASource) {
   int partial = 0;
 
   machine_.for_each_crash_state(
-      [&] { EXPECT_OK(copy_data_directory(machine_.io(), "/a", "/backup")); },
+      [&] { EXPECT_OK(back_up_completely(machine_.io(), "/a", "/backup")); },
       [&](SimMachine& crashed) {
         ASSERT_OK(crashed.start({"/other"}));
         if (crashed.paths_with("backup/t-0/").empty()) return;
-        const auto restored = copy_data_directory(crashed.io(), "/backup", "/restored");
+        const auto restored = back_up_completely(crashed.io(), "/backup", "/restored");
         partial += restored.ok() ? 0 : 1;
         EXPECT_TRUE(restored.ok() ? restored->size() == 2
                                   : restored.error().code == ErrorCode::kDamaged);
       });
 
   EXPECT_GT(partial, 0);
-  EXPECT_OK(copy_data_directory(machine_.io(), "/backup", "/restored"));
+  EXPECT_OK(back_up_completely(machine_.io(), "/backup", "/restored"));
 }
 
 TEST_F(DirectoryCopy, ReportsCorruptSettings) {
@@ -244,7 +245,7 @@ TEST_F(DirectoryCopy, KeepsTheRecordOfALostJournal) {
   start_with_batches(1);
   ASSERT_OK(record_journal_loss(machine_.io().files(), "/a", {JournalLoss::Cause::kMissing}));
 
-  ASSERT_OK(copy_data_directory(machine_.io(), "/a", "/backup"));
+  ASSERT_OK(back_up_completely(machine_.io(), "/a", "/backup"));
 
   EXPECT_TRUE(losses_in("/backup").starts_with("oncelog-lost-journal-"));
 }
@@ -349,7 +350,6 @@ TEST_F(DirectoryCopy, ReportsASegmentThatARunningLogHasLost) {
 
 TEST_F(DirectoryCopy, IncludesRecordsThatAreOnlyInAJournal) {
   machine_.options().commit = CommitStrategy::kSharedJournal;
-  machine_.options().journal_logs_min = 1;
   start_with_batches(5);
   machine_.kill();
   EXPECT_EQ(copy("/killed").value().log_end, 5);

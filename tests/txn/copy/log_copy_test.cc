@@ -450,9 +450,7 @@ TEST(DataDirectoryBackup, NamesLostPartitionsAndSoDoesItsRestore) {
 
   EXPECT_EQ(missing_names(backup), "t-0 u-1 ");
   EXPECT_FALSE(machine.io->files().stat("backup/oncelog.catalog").ok());
-  const std::string restored = error_text(copy_data_directory(*machine.io, "backup", "r").status());
-  EXPECT_NE(restored.find("left out t-0"), std::string::npos) << restored;
-  EXPECT_NE(restored.find("left out u-1"), std::string::npos) << restored;
+  EXPECT_EQ(missing_names(back_up_data_directory(*machine.io, "backup", "r").value()), "t-0 u-1 ");
 }
 
 TEST(DataDirectoryBackup, DoesNotMissADeletedOrMovedLog) {

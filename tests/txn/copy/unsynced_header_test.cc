@@ -23,7 +23,6 @@ class UnsyncedHeader : public ::testing::TestWithParam<bool> {
   /// t-0 has three synced batches, of which /backup has two. `next_` passes their entries.
   void SetUp() override {
     machine_.options().commit = CommitStrategy::kSharedJournal;
-    machine_.options().journal_logs_min = 1;
     ASSERT_OK(machine_.start({"/a"}));
     const auto log = machine_.store().open_log({"t", 0}, {}).value();
     must_append(*log, make_batch({}));

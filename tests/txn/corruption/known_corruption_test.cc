@@ -124,7 +124,6 @@ TEST_F(ScrubOfCorruptLog, FindsBytesAfterTheLastBatch) {
 
 TEST_F(ScrubOfCorruptLog, AcceptsBatchesThatAreOnlyInTheJournal) {
   machine_.options().commit = CommitStrategy::kSharedJournal;
-  machine_.options().journal_logs_min = 1;
   machine_.options().journal_bytes_max = 256 << 10;
   fill();
   put(*log_, "key", "in memory");

@@ -8,7 +8,6 @@ using OverlappingOperations = CorruptLog;
 
 TEST_F(OverlappingOperations, ATruncationMayStartAtAnyStepOfAJournaledCompaction) {
   machine_.options().commit = CommitStrategy::kSharedJournal;
-  machine_.options().journal_logs_min = 1;
   machine_.options().journal_bytes_max = 256 << 10;
   bool has_started = true;
   for (int step = 0; has_started; ++step) {

@@ -15,7 +15,6 @@ class JobCost : public ::testing::TestWithParam<int> {
     world_.machine().options().commit = CommitStrategy::kSharedJournal;
     ASSERT_OK(world_.machine().start({"/c"}));
     backend_ = world_.open_backend();
-    backend_.batching_producers = true;
   }
 
   CostWorld world_{SimDisk()};

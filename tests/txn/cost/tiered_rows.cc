@@ -288,7 +288,7 @@ constexpr std::array kTieredCalls{
               const RemoteOwner owner = w.log().remote_owner();
               ASSERT_OK(w.store().delete_log(id.name));
               w.restart_count();
-              ASSERT_OK(w.store().delete_remote_as(id, owner));
+              ASSERT_OK(w.store().delete_remote(id, owner));
             },
             {15, 15, 123, 15}},
     CostRow{"ClaimBucketAndRenewTwice",

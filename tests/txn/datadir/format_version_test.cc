@@ -14,7 +14,7 @@
 #include "oncelog/repair.h"
 #include "oncelog/state_file.h"
 
-#include "tests/support/expect.h"
+#include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
 
 namespace oncelog::testing::format_version {

@@ -136,8 +136,8 @@ TEST_F(SingleBroker, PipelinedBatchesOfATransactionKeepTheirOrder) {
 }
 
 TEST(ProduceErrors, AnOlderClientRetriesWhileItsLastTransactionCompletes) {
-  EXPECT_EQ(kafka_error_of(produce_error_of(ErrorCode::kConcurrentTransactions, 11)), 19);
-  EXPECT_EQ(kafka_error_of(produce_error_of(ErrorCode::kConcurrentTransactions, 12)), 51);
+  EXPECT_EQ(response_error_of(ErrorCode::kConcurrentTransactions, KafkaApi::kProduce, 11), 19);
+  EXPECT_EQ(response_error_of(ErrorCode::kConcurrentTransactions, KafkaApi::kProduce, 12), 51);
 }
 
 TEST_F(SingleBroker, TheIdentityOfANewProducerIsNeverFenced) {

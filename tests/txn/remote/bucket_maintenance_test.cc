@@ -49,14 +49,14 @@ TEST_F(BucketMaintenance, AnEmptyMountPointIsNeitherWrittenNorTakenForADeletion)
   ASSERT_OK(store().delete_log(kTieredLog.name));
   restart_with(unmounted_);
 
-  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, store().delete_remote_as(kTieredLog, owner));
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, store().delete_remote(kTieredLog, owner));
   EXPECT_ERROR(ErrorCode::kRemoteUnavailable, sync_new_log("new"));
   EXPECT_ERROR(ErrorCode::kRemoteUnavailable, renew({}));
   EXPECT_EQ(unmounted_->keys(), Values{});
 
   restart_with(bucket_);
   for (int repeats = 0; repeats < 2; ++repeats)
-    EXPECT_OK(store().delete_remote_as(kTieredLog, owner));
+    EXPECT_OK(store().delete_remote(kTieredLog, owner));
   EXPECT_EQ(bucket_->keys(), Values{kIdentityKey});
 }
 

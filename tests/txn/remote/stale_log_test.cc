@@ -384,7 +384,7 @@ TEST_F(StaleLog, AFencedLogDeletesNoObjects) {
   ASSERT_OK(node_.machine.store().delete_log(kTieredLog.name));
 
   EXPECT_ERROR(ErrorCode::kFencedLeaderEpoch,
-               node_.machine.store().delete_remote_as(kTieredLog, owner));
+               node_.machine.store().delete_remote(kTieredLog, owner));
 
   EXPECT_EQ(read_values(*restored.log, 0), (Values{"0:0", "1:1"}));
 }

@@ -83,8 +83,8 @@ Result<GivenSettings> GivenSettings::load(const std::string& path,
                   [check](const auto& entry) { return check->refused().contains(entry.first); });
   ONCELOG_TRY(given.check_entries());
   ONCELOG_TRY(given.resolve_providers());
-  given.warn_of_missing_roles();
   ONCELOG_TRY(given.check_voters());
+  ONCELOG_TRY(given.check_roles());
   given.skip_unsupported();
   return given;
 }
@@ -183,15 +183,16 @@ void GivenSettings::skip_unsupported() {
   });
 }
 
-/// Only a warning, because release 0.1.1 ran a single node with such a file.
-void GivenSettings::warn_of_missing_roles() const {
-  if (values_.contains("process.roles")) return;
+/// A single node's directory cannot join a cluster later, so a forgotten line must not start one.
+Status GivenSettings::check_roles() const {
+  if (values_.contains("process.roles")) return {};
   const auto quorum = values_.lower_bound("controller.quorum.");
-  if (quorum == values_.end() || !quorum->first.starts_with("controller.quorum.")) return;
-  warn("single_node", "",
-       text("{} is set but process.roles is not, so this is a single node that joins no cluster, "
-            "and its directory cannot join one later; to join, set process.roles=broker",
-            quorum->first));
+  if (quorum == values_.end() || !quorum->first.starts_with("controller.quorum.")) return {};
+  return locate(broker::setting_error(
+      quorum->first,
+      text("{} is set but process.roles is not. To join a cluster, set "
+           "process.roles=broker. To run a single node, add --override process.roles=",
+           quorum->first)));
 }
 
 void GivenSettings::warn_of_exposed_secrets() const {

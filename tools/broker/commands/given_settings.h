@@ -32,7 +32,7 @@ class GivenSettings {
   Status resolve_providers();
   Status check_voters() const;
   void skip_unsupported();
-  void warn_of_missing_roles() const;
+  Status check_roles() const;
   void warn_of_exposed_secrets() const;
   void warn(const char* event, const std::string& name, const std::string& message) const;
 

@@ -68,6 +68,11 @@ Status move_listener(const ServeArguments& arguments, broker::Listener& listener
   if (!arguments.advertised.empty()) {
     ONCELOG_TRY_ASSIGN(const HostAndPort given,
                        parse_address("--advertise", arguments.advertised, 1));
+    if (given.host == "0.0.0.0" || given.host == "::") {
+      return make_error(
+          ErrorCode::kInvalidArgument,
+          text("--advertise needs an address that clients can reach, not {}", given.host));
+    }
     advertised = {given.host, given.port.value_or(advertised.port)};
   } else if (!arguments.address.empty() &&
              (advertised.host == "0.0.0.0" || advertised.host == "::")) {
@@ -105,9 +110,7 @@ std::string setting_behind(const Error& error, const std::string& listener,
 Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptions& options) {
   if (!options.cluster) {
     ONCELOG_TRY(move_listener(arguments, options.listeners.front()));
-    // Release 0.1.1 accepted any address with --advertise.
-    const auto unchecked = options.listeners.begin() + (arguments.advertised.empty() ? 0 : 1);
-    return broker::check_advertised({unchecked, options.listeners.end()});
+    return broker::check_advertised(options.listeners);
   }
   if (arguments.address.empty() && !arguments.port && arguments.advertised.empty()) return {};
   return make_error(

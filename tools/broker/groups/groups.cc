@@ -386,7 +386,7 @@ void Groups::expire(std::function<void()> done) {
   ask_async<Result<std::size_t>>(
       loop_,
       [offsets = offsets_, is_used = std::move(is_used)](const auto& answer) {
-        offsets->expire_by_topic(is_used, answer);
+        offsets->expire(is_used, answer);
       },
       [this, done = std::move(done)](const Result<std::size_t>& expired) {
         if (!expired.ok()) return done();

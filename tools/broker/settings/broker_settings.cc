@@ -329,7 +329,7 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
                   : "unsupported broker setting " + shown);
   }
   SettingsReader reader(from_printed_form(given), from_file);
-  ONCELOG_TRY(check_security_names(reader, in_cluster));
+  ONCELOG_TRY(check_security_names(reader));
   const BrokerSettings& settings = reader.values();
   if (settings.contains(kMetadataLogDir)) options.metadata_dir = settings.at(kMetadataLogDir);
   if (const char* const name = settings.contains(kLogDirs) ? kLogDirs : kLogDir;

@@ -61,18 +61,13 @@ Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, b
                                    settings.read(kBucketRegion), settings.read(kBucketCredentials)};
   if (bucket.url.empty()) {
     if (is_enabled == "false") return {};
-    std::string message = text(
-        "{}=true needs {}, such as s3://BUCKET/PREFIX; oncelog cannot read the segments that "
-        "Kafka's plugins have uploaded",
-        kRemoteSystemEnable, kBucketUrl);
-    if (in_cluster) {
-      return setting_error(
-          kRemoteSystemEnable,
-          message + ", so move such topics to other brokers with kafka-reassign-partitions.sh");
-    }
-    // Releases before 0.1.4 ran a single node with such a file.
-    settings.warn({kRemoteSystemEnable, std::move(message)});
-    return {};
+    return setting_error(
+        kRemoteSystemEnable,
+        text("{}=true needs {}, such as s3://BUCKET/PREFIX; oncelog cannot read the segments that "
+             "Kafka's plugins have uploaded, so {}",
+             kRemoteSystemEnable, kBucketUrl,
+             in_cluster ? "move such topics to other brokers with kafka-reassign-partitions.sh"
+                        : "set it to false only if no topic has any"));
   }
   // Checked also while it is unused, because DescribeConfigs must not show a credential in a URL.
   Result<std::shared_ptr<ObjectStore>> store = make_object_store(bucket);

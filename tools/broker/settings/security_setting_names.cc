@@ -48,14 +48,6 @@ constexpr SecuritySetting refused_setting(std::string_view name, std::string_vie
   return {name, SettingScope::kMechanism, type, default_value, SettingSupport::kRefused, feature};
 }
 
-constexpr SecuritySetting always_refused_setting(
-    std::string_view name, std::string_view feature,
-    std::optional<std::string_view> default_value = {}) {
-  SecuritySetting setting = refused_setting(name, feature, default_value);
-  setting.support = SettingSupport::kAlwaysRefused;
-  return setting;
-}
-
 /// Without a prefix, it is an ordinary setting.
 constexpr SecuritySetting listener_limit(std::string_view name) {
   SecuritySetting setting = ignored_setting(name, "limits for single listeners");
@@ -109,11 +101,11 @@ constexpr auto kSecuritySettings = std::to_array<SecuritySetting>({
     jvm_setting("ssl.keymanager.algorithm"),
     jvm_setting("ssl.secure.random.implementation"),
     jvm_setting("ssl.trustmanager.algorithm"),
-    always_refused_setting("client.quota.callback.class", "quotas"),
-    always_refused_setting("quota.consumer.default", "quotas", "9223372036854775807"),
-    always_refused_setting("quota.producer.default", "quotas", "9223372036854775807"),
-    always_refused_setting("delegation.token.master.key", "delegation tokens"),
-    always_refused_setting("delegation.token.secret.key", "delegation tokens"),
+    refused_setting("client.quota.callback.class", "quotas"),
+    refused_setting("quota.consumer.default", "quotas", "9223372036854775807"),
+    refused_setting("quota.producer.default", "quotas", "9223372036854775807"),
+    refused_setting("delegation.token.master.key", "delegation tokens"),
+    refused_setting("delegation.token.secret.key", "delegation tokens"),
     refused_setting("principal.builder.class", "custom principal builders",
                     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"),
     refused_setting("sasl.client.callback.handler.class", "custom callback handlers"),

@@ -17,11 +17,10 @@ enum class SettingScope : std::uint8_t { kBroker, kListener, kMechanism };
 
 enum class SettingSupport : std::uint8_t {
   kApplied,
-  kAddress,        ///< applied, and described by the code for listeners
-  kJvmOnly,        ///< has no counterpart in OpenSSL
-  kIgnored,        ///< only tunes `feature`, which another setting turns on
-  kRefused,        ///< turns `feature` on unless it is empty or has its default
-  kAlwaysRefused,  ///< the same, also for a single node without security
+  kAddress,  ///< applied, and described by the code for listeners
+  kJvmOnly,  ///< has no counterpart in OpenSSL
+  kIgnored,  ///< only tunes `feature`, which another setting turns on
+  kRefused,  ///< turns `feature` on unless it is empty or has its default
 };
 
 struct SecuritySetting {

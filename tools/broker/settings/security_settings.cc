@@ -75,13 +75,6 @@ bool reaches_listener(const SecuritySettingName& name, const ListenerLayout& lay
   return name.listener.empty() || layout.protocols.contains(name.listener);
 }
 
-/// Release 0.1.1 served any file in this way, and only warned of the settings that it did not know.
-bool is_unsecured_single_node(const SettingsReader& settings, const ListenerLayout& layout) {
-  const auto authorizer = settings.values().find(kAuthorizerClass);
-  return layout.controller.empty() && !has_secure_listener(layout) &&
-         (authorizer == settings.values().end() || authorizer->second.empty());
-}
-
 std::string describe_unknown_name(const std::string& name, const std::string& similar) {
   std::string shown = printable_setting_name(name);
   const auto is_word_letter = [](char letter) {
@@ -96,7 +89,6 @@ std::string describe_unknown_name(const std::string& name, const std::string& si
 
 /// A file may carry settings that only tune a feature, but the command line has no reason to.
 Status refuse_unsupported(const SettingsReader& settings, const ListenerLayout& layout) {
-  const bool is_unsecured = is_unsecured_single_node(settings, layout);
   for (const auto& [name, value] : settings.values()) {
     const std::optional<SecuritySettingName> parsed = parse_security_name(name);
     if (!parsed || value.empty()) continue;
@@ -107,9 +99,8 @@ Status refuse_unsupported(const SettingsReader& settings, const ListenerLayout& 
         ONCELOG_TRY(parse_mechanism_setting(name, element));
     }
     if (setting.feature.empty() || has_default_value(setting, value)) continue;
-    const bool is_refused = setting.support == SettingSupport::kAlwaysRefused ||
-                            (setting.support == SettingSupport::kRefused && !is_unsecured);
-    const bool turns_on = is_refused && value != kHiddenValue && reaches_listener(*parsed, layout);
+    const bool turns_on = setting.support == SettingSupport::kRefused && value != kHiddenValue &&
+                          reaches_listener(*parsed, layout);
     if (!turns_on && !is_explicit) continue;
     return setting_error(
         name, text("{} is set, but oncelog does not support {}; remove it", name, setting.feature),
@@ -167,21 +158,11 @@ void warn_of_unused(SettingsReader& settings, const ListenerLayout& layout) {
 
 }  // namespace
 
-Status check_security_names(SettingsReader& settings, bool in_cluster) {
-  SettingsReader trial = settings;
-  const Result<ListenerLayout> layout = read_single_node_listeners(trial);
-  const bool is_unsecured =
-      !in_cluster && layout.ok() && is_unsecured_single_node(settings, *layout);
+Status check_security_names(const SettingsReader& settings) {
   for (const auto& [name, value] : settings.values()) {
     if (parse_security_name(name) || !is_security_name(name)) continue;
     if (value.empty() && !settings.is_from_file(name)) continue;
-    const std::string similar = similar_security_name(name);
-    const std::string message = describe_unknown_name(name, similar);
-    if (!is_unsecured || !settings.is_from_file(name) || similar == "listeners" ||
-        similar == kAuthorizerClass) {
-      return setting_error(name, message);
-    }
-    settings.warn({name, message});
+    return setting_error(name, describe_unknown_name(name, similar_security_name(name)));
   }
   return {};
 }

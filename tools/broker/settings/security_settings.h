@@ -13,10 +13,9 @@
 namespace oncelog::tools::broker {
 
 /// Refuses the unknown names for which `is_security_name` holds, unless the command line
-/// empties them. A single node without TLS, SASL and an authorizer only warns of those in its file,
-/// unless they resemble a setting that turns security on. Call it first, because a misspelled name
+/// empties them. Call it first, because a misspelled name
 /// explains later errors. Errors: kInvalidArgument.
-Status check_security_names(SettingsReader& settings, bool in_cluster);
+Status check_security_names(const SettingsReader& settings);
 
 /// Warns of each security setting that has no effect. No error or warning quotes a secret.
 /// Errors, as from `setting_error`:

@@ -215,10 +215,11 @@ void RemoteDeletions::delete_next() {
   if (notes_.empty()) return timer_.start(interval_ms_, [this] { start_pass(); });
   if (notes_.back().logs.empty()) return remove_note();
   const DeletedRemoteLog& log = notes_.back().logs.back();
-  store_->delete_remote_as({log.name, log.topic_id}, log.owner,
-                           on_loop<Status>(loop_, guard(lifetime_, [this](const Status& deleted) {
-                                             on_deleted(deleted);
-                                           })));
+  store_->delete_remote(
+      {log.name, log.topic_id},
+      on_loop<Status>(loop_,
+                      guard(lifetime_, [this](const Status& deleted) { on_deleted(deleted); })),
+      log.owner);
 }
 
 void RemoteDeletions::on_deleted(const Status& deleted) {

@@ -63,10 +63,6 @@ bool copy_directory(Node& node, const std::string& directory, const std::string&
     return lacks_partition ? node.succeeded(call, status, {ErrorCode::kDamaged})
                            : node.succeeded(call, status);
   };
-  if (random.percent(50)) {
-    return succeeded("copy_data_directory",
-                     copy_data_directory(io, directory, target, options).status());
-  }
   const auto copy = back_up_data_directory(io, directory, target, options);
   const bool is_incomplete = copy.ok() && !copy->missing.empty();
   return succeeded("back_up_data_directory",

@@ -41,7 +41,7 @@ void remove_offsets(Node& node, sim::Random& random) {
     node.succeeded("OffsetStore::expire", offsets.expire().status());
   } else {
     const auto in_use = [](const std::string&, const std::string&) { return false; };
-    node.succeeded("OffsetStore::expire_by_topic", offsets.expire_by_topic(in_use).status());
+    node.succeeded("OffsetStore::expire", offsets.expire(in_use).status());
   }
   // After a fault, the log may hold a failed commit that the removal did not see.
   for (Register& writes : node.known.group_offsets)

@@ -109,7 +109,6 @@ struct Client {
   std::map<std::size_t, Sequence> sequences = {};
   TransactionId transaction = kNoTransaction;
   bool two_phase = false;
-  bool lingers = false;  ///< its records stay in the producer until a flush or the commit
   bool must_abort = false;
 };
 

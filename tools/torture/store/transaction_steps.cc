@@ -43,16 +43,15 @@ bool init_client(Node& node, std::size_t number, sim::Random& random) {
     const bool is_small = node.swarm.favours_small_commits;
     client.two_phase = !is_small && node.known.outcomes.size() % 3 == 2;
     // Only a transaction of which nothing was sent can be committed in one message.
-    client.lingers = is_small || (node.known.outcomes.size() % 4 == 3) == node.swarm.has_bulk;
+    const bool lingers = is_small || (node.known.outcomes.size() % 4 == 3) == node.swarm.has_bulk;
     // As in Kafka, a log refuses a batch that is larger than its segments.
     constexpr std::size_t kSmallestSegmentBytes = 400;
-    const std::size_t batch_bytes =
+    const std::size_t full_bytes =
         node.swarm.has_bulk ? ProducerOptions().batch_bytes : kSmallestSegmentBytes;
     auto opened =
         Producer::open(node.session.backend, {.transactional_id = transactional_id(number),
                                               .transaction_timeout_ms = kTimeoutMs,
-                                              .batch_bytes = batch_bytes,
-                                              .linger_ms = client.lingers ? kUnlimited : 0,
+                                              .batch_bytes = lingers ? full_bytes : 1,
                                               .delivery_timeout_ms = 300,
                                               .defer_sync = is_small || random.percent(80),
                                               .two_phase = client.two_phase,
@@ -99,9 +98,6 @@ bool send_record(Node& node, Client& client, std::size_t log, sim::Random& rando
   const Status sent =
       client.producer->send(name_of_log(log), {.key = key_of(record), .value = value_of(record)});
   if (!transactional_call(node, "Producer::send", sent)) return false;
-  // With a journal, the batch may be only in memory until the producer syncs it.
-  if (node.swarm.commit == CommitStrategy::kPerLog && !client.lingers)
-    node.incarnation(log).acknowledge(record.id, kNoOffset, false);
   // A direct group is then in its file, but not synced, when the transaction commits.
   for (int i = 0; node.swarm.has_bulk && i < 4 && node.is_running(); ++i)
     node.store().poll(1'000'000);

@@ -149,8 +149,7 @@ class ProducerRun {
       return early.error();
     ONCELOG_TRY(open_logs(100));
     producer.defer_sync = random_.percent(85);
-    producer.linger_ms = random_.percent(35) ? 60'000 : 0;
-    if (options_.seed % 5 < 3) producer.batch_bytes = 1;  // lingering then pipelines the batches
+    if (options_.seed % 5 < 3) producer.batch_bytes = 1;  // each send then submits a batch
     if (random_.percent(50)) {
       producer.delivery_timeout_ms = 100;
       producer.reopen = [this](const Error& why) { return reopen(why); };

@@ -39,10 +39,6 @@ struct Backend {
   std::shared_ptr<Store> store = nullptr;
   std::shared_ptr<TransactionCoordinator> coordinator = nullptr;  ///< required by producers
   std::shared_ptr<OffsetStore> offsets = nullptr;  ///< required to commit or read offsets
-  /// Set by `open`. A transactional producer of this backend whose `linger_ms` is 0 collects
-  /// records until a batch is full, or until `flush`, `prepare` or `commit`. Destroying any
-  /// producer of this backend calls the callbacks of its unsent records.
-  bool batching_producers = false;
 
   /// Opens the store, its logs, the offset store and the coordinator, and creates the missing
   /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 
+#include "oncelog/cxx20.h"
+
 namespace oncelog {
 
 /// Kafka's default partition count for both topics.

@@ -40,7 +40,7 @@ struct OffsetStoreOptions {
   /// Makes the store part of a replicated broker. It then serves only the partitions passed to
   /// `load`, and ignores `log_config`. `partitions` applies only until the first `load`.
   std::optional<OffsetReplication> replication = {};
-  /// Makes `expire` and `expire_by_topic` keep the offsets that have a fingerprint. A job on
+  /// Makes `expire` keep the offsets that have a fingerprint. A job on
   /// `Producer` and `Consumer` is no member of its group, so a broker cannot see that it is in use.
   bool keep_fingerprinted = false;
 };
@@ -150,7 +150,7 @@ class OffsetStore {
   /// Errors:
   /// - kNotFound: no offset matches.
   Status remove(const std::string& group, const std::vector<TopicPartition>& partitions = {});
-  /// The callback forms of `remove`, `remove_topic` and `expire_by_topic` read the logs and call
+  /// The callback forms of `remove`, `remove_topic` and `expire` read the logs and call
   /// `in_use` on the calling thread, but do not wait for the write.
   void remove(const std::string& group, const std::vector<TopicPartition>& partitions,
               std::function<void(Status)> done);
@@ -162,12 +162,11 @@ class OffsetStore {
   /// Deletes expired offsets and returns their number. Keeps pending offsets and the groups for
   /// which `in_use` returns true. `in_use` must not call this object.
   Result<std::size_t> expire(const std::function<bool(const std::string& group)>& in_use = {});
-  /// Like `expire`, with a decision for each topic of a group.
-  Result<std::size_t> expire_by_topic(
+  /// The same, with a decision for each topic of a group.
+  Result<std::size_t> expire(
       const std::function<bool(const std::string& group, const std::string& topic)>& in_use);
-  void expire_by_topic(
-      const std::function<bool(const std::string& group, const std::string& topic)>& in_use,
-      std::function<void(Result<std::size_t>)> done);
+  void expire(const std::function<bool(const std::string& group, const std::string& topic)>& in_use,
+              std::function<void(Result<std::size_t>)> done);
 
   /// Durably stores a group's members and generation.
   /// Errors:

@@ -88,11 +88,6 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
 Result<DataDirectoryCopy> back_up_data_directory(
     Io& io, const std::string& path, const std::string& data_dir, const CopyOptions& options = {},
     const std::vector<ExpectedPartition>& expected = {});
-/// Like `back_up_data_directory`, but missing partitions give an error that names them all and has
-/// the code of the first.
-Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string& path,
-                                                       const std::string& data_dir,
-                                                       const CopyOptions& options = {});
 
 /// Sets the producer id and leader epoch of one v2 batch, for a copy that joins another cluster.
 /// Errors: kCorruptBatch if `batch` is not exactly one batch with a valid CRC.

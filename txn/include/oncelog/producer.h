@@ -35,8 +35,9 @@ struct ProducerOptions {
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
   std::size_t batch_bytes = 16'384;              ///< batch.size
   /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
-  /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored;
-  /// inside a transaction, see `defer_sync` and Backend::batching_producers.
+  /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored,
+  /// except in a transaction, whose records wait until a batch is full, or until `flush`, `prepare`
+  /// or `commit`.
   ///
   /// Otherwise `send` submits a full batch and continues. It waits for a partition's first batch,
   /// and whenever 4 MiB are submitted. A batch that fails also fails those buffered after it.
@@ -93,7 +94,7 @@ class Producer {
   Producer& operator=(const Producer&) = delete;
   /// Waits for the submitted batches, and discards the other records with a warning. An open
   /// transaction is left to time out or to the next producer.
-  /// With Backend::batching_producers, the records' callbacks receive kNotOpen, so the variables
+  /// The discarded records' callbacks receive kNotOpen, so the variables
   /// that they capture must outlive the producer. Their exceptions are ignored.
   ~Producer();
 

@@ -118,7 +118,7 @@ struct TieringConsent {
   friend bool operator==(const TieringConsent&, const TieringConsent&) = default;
 };
 
-/// A log's claim to its objects. See `Store::delete_remote_as`.
+/// A log's claim to its objects. See `Store::delete_remote`.
 struct RemoteOwner {
   LeaderEpoch epoch = kNoLeaderEpoch;  ///< a manifest of a later leader epoch has another owner
   bool has_manifest = false;           ///< the bucket has had one, so it cannot be a new bucket

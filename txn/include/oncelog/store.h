@@ -308,25 +308,20 @@ class Store : public std::enable_shared_from_this<Store> {
   void delete_logs_async(std::vector<TopicPartition> names,
                          std::function<void(std::vector<Status>)> done);
 
-  /// `delete_remote_log` on the store's bucket. `close` interrupts it.
+  /// `delete_remote_log` on the store's bucket. `close` interrupts it. With an `owner`, it keeps
+  /// the objects if another log has taken them over, as a restore does. Take that from
+  /// `Log::remote_owner` before deleting the log.
   ///
   /// Errors:
   /// - those of `delete_remote_log`.
   /// - kRemoteUnavailable: the bucket is not the one that the store has used.
   /// - kBusy: a log with this name and topic id is open.
   /// - kNotOpen: the store is closed.
-  Status delete_remote(const RemoteLogId& log);
-  void delete_remote(const RemoteLogId& log, std::function<void(Status)> done);
-  /// As `delete_remote`, unless another log has taken the objects over, as a restore does. Take
-  /// `owner` from `Log::remote_owner` before deleting the log.
-  ///
-  /// Errors:
-  /// - those of `delete_remote`.
-  /// - kFencedLeaderEpoch: the objects have another owner, and are kept.
-  /// - kRemoteCorrupt: the manifest is invalid, so their owner is unknown.
-  Status delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner);
-  void delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner,
-                        std::function<void(Status)> done);
+  /// - kFencedLeaderEpoch: the objects have another owner than `owner`, and are kept.
+  /// - kRemoteCorrupt: `owner` is given, but the manifest is invalid, so their owner is unknown.
+  Status delete_remote(const RemoteLogId& log, const std::optional<RemoteOwner>& owner = {});
+  void delete_remote(const RemoteLogId& log, std::function<void(Status)> done,
+                     const std::optional<RemoteOwner>& owner = {});
   /// Shows `oncelog remote restore` that the bucket is in use. Repeat it at the heartbeat's
   /// interval. It never waits for uploads or deletions.
   ///

@@ -69,8 +69,6 @@ struct StoreOptions {
   /// with a smaller journal, segments are synced more often. 0 is automatic: from 8 MiB, under
   /// load up to three times the memory that its busy logs need.
   std::int64_t journal_bytes_max = 0;
-  /// Has no effect, but must be >= 1. Kept for programs that set it.
-  std::uint32_t journal_logs_min = 3;
   /// With `background`, the space that the files `oncelog.reserve*` hold in each data directory; 0
   /// disables them. On a full disk it is released for transaction markers, checkpoints, retention,
   /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored. More is

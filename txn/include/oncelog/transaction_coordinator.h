@@ -111,11 +111,6 @@ struct PartitionBatch {
 /// A result for each partition, in the order of the request.
 using ProduceResults = std::vector<Result<AppendResult>>;
 
-/// Replaces an error of a transaction's verification or of an append with the one that Kafka
-/// returns to a Produce request of `api_version`, so that the client retries, aborts or gives up.
-/// `TransactionCoordinator::produce`, `produce_all` and `response_error_of` apply it.
-ErrorCode produce_error_of(ErrorCode code, std::int16_t api_version) noexcept;
-
 struct EndTransaction {
   bool commit = true;
   /// Wait until every partition has its marker, not only until the decision is durable.

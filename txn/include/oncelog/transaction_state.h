@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "oncelog/cxx20.h"
+
 namespace oncelog {
 
 /// The values are those stored in Kafka's __transaction_state topic.

@@ -9,7 +9,7 @@
 
 namespace oncelog {
 
-/// As `Store::delete_remote_as`, and without an owner as `Store::delete_remote`. Blocks.
+/// As `Store::delete_remote`. Blocks.
 Status delete_remote_objects(RemoteServices& services, const RemoteLogId& log,
                              const std::optional<RemoteOwner>& owner);
 

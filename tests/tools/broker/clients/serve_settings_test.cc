@@ -105,6 +105,7 @@ TEST_F(ServeSettings, MoveTheFirstListenerAndKeepItsProtocol) {
   EXPECT_THAT(log, HasSubstr("\"SASL_PLAINTEXT with SCRAM-SHA-256; advertised as name:7"));
   EXPECT_THAT(log, Not(HasSubstr("unsafe")));
   EXPECT_THAT(attempt("", "--listen 0.0.0.0:0"), HasSubstr("--advertise is required"));
+  EXPECT_THAT(attempt("", "--port 0 --advertise 0.0.0.0"), HasSubstr("that clients can reach"));
 }
 
 TEST_F(ServeSettings, WarnIfNobodyCanLogIn) {
@@ -212,7 +213,7 @@ TEST_F(ServeSettings, PassTheCheckWithNamesThatLimitNoRetentionOfTheBroker) {
 }
 
 TEST_F(ServeSettings, AreCheckedAllAtOnceAndInOrderOfImportance) {
-  const std::string ignored = "num.io.threads=8\nremote.log.storage.system.enable=true\n";
+  const std::string ignored = "num.io.threads=8\nremote.storage.url=file:///bucket\n";
   const std::string report =
       attempt(ignored + "num.partitions=x\nlog.retention.ms=7d\n", "--check-config", "new");
   EXPECT_LT(std::max(report.find("line 3"), report.find("line 4")), report.find("line 2"));
@@ -238,9 +239,9 @@ TEST_F(ServeSettings, OfPluginsAndOtherDistributionsShareOneLine) {
   EXPECT_THAT(attempt(foreign + "num.partitions=x\n", "--check-config", "new"), HasSubstr(line));
 
   const std::string report =
-      attempt(foreign + "remote.log.storage.system.enable=true\nzookeeper.connect=zk\n",
+      attempt(foreign + "remote.storage.url=file:///bucket\nzookeeper.connect=zk\n",
               "--check-config", "new", 0);
-  EXPECT_THAT(report, HasSubstr("line 5: remote.log.storage.system.enable"));
+  EXPECT_THAT(report, HasSubstr("line 5: remote.storage.url"));
   EXPECT_THAT(report, HasSubstr("line 6: zookeeper.connect"));
   EXPECT_THAT(report, HasSubstr(line + "The settings are valid. Read the warnings"));
   EXPECT_THAT(report, Not(HasSubstr("spelling")));

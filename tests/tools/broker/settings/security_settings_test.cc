@@ -200,25 +200,11 @@ TEST(SecuritySettings, RefuseMisspelledNames) {
     EXPECT_FALSE(is_security_name(name)) << name;
 }
 
-TEST(SecuritySettings, OnlyWarnOfAFilesEntriesOnASingleNodeWithoutSecurity) {
-  const BrokerSettings member{{"process.roles", "broker"},
-                              {"node.id", "2"},
-                              {"controller.listener.names", "CONTROLLER"},
-                              {"controller.quorum.bootstrap.servers", "quorum:9093"}};
+TEST(SecuritySettings, AreAlsoRefusedOnASingleNodeWithoutSecurity) {
   for (const std::string name :
-       {"ssl.unknown", "ssl.client.auht", "listener.name.a.unknown", "principal.builder.class"}) {
-    const Applied applied = apply_file({{name, "a.B"}});
-    EXPECT_EQ(applied.error, "");
-    EXPECT_THAT(applied.warnings, HasSubstr(name));
-    EXPECT_THAT(apply_file({}, {{name, "a.B"}}).error, HasSubstr(name));
-    for (const BrokerSettings& more :
-         {member, BrokerSettings{{"authorizer.class.name", kAuthorizerName}},
-          BrokerSettings{{"listeners", "SSL://:1"}, {"ssl.keystore.location", "k"}}}) {
-      EXPECT_THAT(apply_file({{name, "a.B"}}, more).error, HasSubstr(name));
-    }
-  }
-  for (const std::string name : {"listners", "authoriser.class.name", "authorizer.class.name",
-                                 "delegation.token.secret.key", "client.quota.callback.class"}) {
+       {"ssl.unknown", "ssl.client.auht", "listener.name.a.unknown", "principal.builder.class",
+        "listners", "authoriser.class.name", "authorizer.class.name", "delegation.token.secret.key",
+        "client.quota.callback.class"}) {
     EXPECT_THAT(apply_file({{name, "a.B"}}).error, HasSubstr(name));
   }
 }

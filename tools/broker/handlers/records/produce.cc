@@ -31,6 +31,7 @@
 #include "tools/broker/replication/replica.h"
 #include "tools/broker/requests/refused_batches.h"
 #include "tools/common/text.h"
+#include "txn/internal/produce_error.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -173,7 +173,7 @@ void retire_fenced_log(Node& node, std::size_t log, sim::Random& random) {
   const RemoteOwner owner = node.handle(log).remote_owner();
   node.release(log);
   node.succeeded("Store::delete_log", node.store().delete_log(id.name));
-  node.attempted("Store::delete_remote_as", node.store().delete_remote_as(id, owner));
+  node.attempted("Store::delete_remote", node.store().delete_remote(id, owner));
   node.known.names[log] = {};
   forget_backups(node, log);
 }
