@@ -49,6 +49,18 @@ class TailFetch : public ::testing::Test {
   JournalMachine machine_;
 };
 
+TEST_F(TailFetch, CanStopAtTheEndOfTheFilesAndStillMakesProgress) {
+  FetchBuffer buffer;
+  for (const bool as_ranges : {false, true}) {
+    for (const auto& [from, end] : {std::pair(0, 10), {9, 10}, {10, 20}, {15, 20}}) {
+      const Result<FetchPage> page = machine_.log().fetch(
+          {.offset = from, .file_ranges_only = as_ranges, .stop_at_file_end = true}, buffer);
+      ASSERT_OK(page);
+      EXPECT_EQ(page->next_offset, end) << from;
+    }
+  }
+}
+
 TEST_F(TailFetch, ReturnsTheSameBytesBeforeAndAfterTheTailIsWritten) {
   std::vector<StoredBytes> before;
   for (Offset offset = 0; offset < 20; ++offset)

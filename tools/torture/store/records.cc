@@ -72,8 +72,11 @@ Result<ObservedLog> observe(const Log& log, Offset from) {
   observed.read_from = std::min(std::max(from, observed.start), observed.end);
   FetchBuffer buffer;
   for (Offset next = observed.read_from; next < observed.end;) {
-    const FetchRequest request{
-        .offset = next, .bytes_max = 64 << 10, .isolation = Isolation::kLogEnd, .verdicts = true};
+    const FetchRequest request{.offset = next,
+                               .bytes_max = 64 << 10,
+                               .isolation = Isolation::kLogEnd,
+                               .verdicts = true,
+                               .stop_at_file_end = next % 2 == 1};
     const Result<FetchPage> fetched = log.fetch(request, buffer);
     if (!fetched.ok()) {
       // The model decides whether a reported gap has lost records.

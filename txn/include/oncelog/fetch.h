@@ -46,6 +46,9 @@ struct FetchRequest {
   /// If false, a page of batches that reaches a local legacy batch fails with kUnsupportedFormat
   /// instead of converting it. File ranges are never converted.
   bool convert_legacy = true;
+  /// If `offset` is below `Log::file_end`, end the page there. File ranges for the later batches
+  /// would need a temporary file.
+  bool stop_at_file_end = false;
 };
 
 /// The outcome of a batch's transaction at the time of the fetch.

@@ -233,7 +233,8 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
   if (request.offset < offsets.local_start.offset ||
       request.offset > std::max(offsets.written_end, visible_end))
     return out_of_range(offsets, request.offset, directory());
-  const Offset limit = std::min(visible_end, attempt.end);
+  const bool stops = request.stop_at_file_end && request.offset < offsets.file_end;
+  const Offset limit = std::min({visible_end, attempt.end, stops ? offsets.file_end : kUnlimited});
   FetchPageBuilder builder(buffer, request, attempt.access);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;

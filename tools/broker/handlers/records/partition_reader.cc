@@ -25,23 +25,6 @@ FetchBuffer& thread_buffer() {
   return buffer;
 }
 
-/// Estimates the bytes from `wanted.offset` to `end` by the size of the first batch, for a page
-/// that should stop at `end`. `Log::file_bytes_from` cannot serve for that: it errs upwards by up
-/// to an index interval, so the page would reach the batches in memory and need a temporary file.
-std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
-  const std::int64_t limit = std::exchange(wanted.bytes_max, 0);
-  wanted.at_least_one = true;
-  wanted.range_check = RangeCheck::kNever;
-  const std::optional<Result<FetchPage>> found = log.try_fetch(wanted, thread_buffer());
-  if (!found) return limit;
-  const Result<FetchPage>& first = *found;
-  if (!first.ok() || first->next_offset <= wanted.offset) return limit;
-  const double batches = static_cast<double>(end - wanted.offset) /
-                         static_cast<double>(first->next_offset - wanted.offset);
-  const double bytes = std::max(batches, 1.0) * static_cast<double>(first->bytes);
-  return static_cast<std::int64_t>(std::min(bytes, static_cast<double>(INT32_MAX)));
-}
-
 /// A copy cannot hold legacy batches, which clients and followers must get as they are stored.
 bool has_met_legacy_batch(const Result<FetchPage>& page) {
   if (page.ok()) return false;
@@ -73,26 +56,17 @@ std::int64_t PartitionReader::downloads_max(const RemoteOptions& options) const 
 
 /// Chooses between file ranges and bytes, and lowers the byte limit to match. The log serves either
 /// form at any offset, so a wrong estimate or a concurrent write only costs time.
-FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) {
+FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted, bool may_stop) {
   const Offset file_end = log.file_end();
   copies_ = &local_;
   if (wanted.offset < file_end) {
-    // Beyond this, the page ends far from the batches in memory, although the bound is not exact.
-    const std::int64_t far = 2 * wanted.bytes_max + kCopiedFileBytesMax + 1;
-    const std::int64_t bound = log.file_bytes_from(wanted.offset, far);
+    const std::int64_t bound = log.file_bytes_from(wanted.offset, kCopiedFileBytesMax + 1);
     if (visible_end(log.offsets(), wanted.isolation) <= file_end) {
       if (bound > std::min(kCopiedFileBytesMax, remainders_.bytes_left)) return wanted;
       copies_ = &remainders_;
-    } else if (const std::int64_t copied_max =
-                   std::min({kCopiedFileBytesMax, wanted.bytes_max, local_.bytes_left});
-               bound > copied_max) {
-      if (bound == far || (wanted.bytes_max == 0 && !wanted.at_least_one)) return wanted;
-      const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
-      if (in_files > copied_max) {
-        // A shortened page counts as a backlog, so there must be fetch.min.bytes behind it.
-        wanted.bytes_max = std::min(wanted.bytes_max, std::max(in_files, bytes_min_));
-        return wanted;
-      }
+    } else if (bound > std::min({kCopiedFileBytesMax, wanted.bytes_max, local_.bytes_left})) {
+      wanted.stop_at_file_end = may_stop;
+      return wanted;
     }
   }
   wanted.file_ranges_only = false;
@@ -150,7 +124,9 @@ FetchRequest PartitionReader::request_for(const FetchSource& source, const Wante
   wanted.file_ranges_only = true;
   wanted.verify_epochs = source.partition->replica != nullptr && asked.offset < log.file_end();
   wanted.range_check = source.range_check;
-  return &source == legacy_source_ ? wanted : choose_form(log, wanted);
+  if (&source != legacy_source_) wanted = choose_form(log, wanted, &source != short_source_);
+  stops_at_file_end_ = wanted.stop_at_file_end;
+  return wanted;
 }
 
 /// Returns false if the read must be repeated with the changed `asked`.
@@ -167,6 +143,12 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
   if (!is_remote_ && has_met_legacy_batch(page) &&
       std::exchange(legacy_source_, &source) != &source)
     return false;
+  // A page that stops before the log's end counts as a backlog, so it must have fetch.min.bytes.
+  if (page.ok() && !is_remote_ && stops_at_file_end_ && page->bytes < bytes_min_ &&
+      page->next_offset >= source.partition->log->file_end()) {
+    short_source_ = &source;
+    return false;
+  }
   if (page.ok() && is_remote_) {
     if (page->bytes == 0 && page->next_offset > asked.offset) {
       asked.offset = page->next_offset;  // the block ends in a gap

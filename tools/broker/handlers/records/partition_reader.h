@@ -79,7 +79,7 @@ class PartitionReader {
   std::int64_t limit_for(const WantedPartition& asked) const;
   bool accept(const Result<FetchPage>& page, const FetchSource& source, WantedPartition& asked,
               FetchedPartition& out);
-  FetchRequest choose_form(const Log& log, FetchRequest wanted);
+  FetchRequest choose_form(const Log& log, FetchRequest wanted, bool may_stop);
   void take_records(const Log& log, const FetchPage& page, RecordSet& out);
 
   const HeldFiles& held_;
@@ -88,6 +88,8 @@ class PartitionReader {
   CopyAllowance remainders_;
   CopyAllowance* copies_ = &local_;             // of the running read, unless it is remote
   const FetchSource* legacy_source_ = nullptr;  // must be read as file ranges
+  const FetchSource* short_source_ = nullptr;   // must be read beyond `Log::file_end`
+  bool stops_at_file_end_ = false;              // the running read
   Loop& loop_;
   const Isolation isolation_;
   const std::int64_t bytes_min_;
