@@ -21,7 +21,7 @@ configure_package_config_file(
   INSTALL_DESTINATION ${package_dir}
   NO_SET_AND_CHECK_MACRO)
 write_basic_package_version_file(
-  ${PROJECT_BINARY_DIR}/oncelog-config-version.cmake COMPATIBILITY SameMinorVersion)
+  ${PROJECT_BINARY_DIR}/oncelog-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES cmake/oncelog-dependencies.cmake
   ${PROJECT_BINARY_DIR}/oncelog-config.cmake ${PROJECT_BINARY_DIR}/oncelog-config-version.cmake
   DESTINATION ${package_dir} COMPONENT dev)
