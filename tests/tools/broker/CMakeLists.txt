@@ -44,6 +44,7 @@ if(ONCELOG_BUILD_TOOLS)
   target_link_libraries(oncelog_topics_tests PRIVATE oncelog_broker oncelog_sim oncelog_test_support)
   oncelog_add_tests(oncelog_topics_tests unit
     corrupt_topics_test.cc
+    earlier_files_test.cc
     flipped_bits_test.cc
   progress_watch_test.cc
     sim_broker.cc)

@@ -16,7 +16,6 @@
 #include "oncelog/sim_bucket.h"
 
 #include "index/sidecar.h"
-#include "storage/base/crc32c.h"
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
 #include "tests/tools/broker/tiered_requests.h"
@@ -27,7 +26,6 @@
 #include "tools/broker/topics/remote_deletions.h"
 #include "tools/common/metadata/member_file.h"
 #include "tools/common/metadata/security_file.h"
-#include "tools/common/text.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/datadir/legacy/move_markers.h"
@@ -275,29 +273,6 @@ TEST_F(FlippedBits, InTheMoveMarkerOfAnEarlierRelease) {
     const auto is_online = [&](const std::string& path) { return path == destination; };
     return resolve_legacy_move_source(files(), "/c", is_online).ok() && write().ok();
   });
-}
-
-TEST(EarlierStateFiles, AreStillRead) {
-  const auto disk = std::make_shared<SimDisk>();
-  SimIo io(disk);
-  const auto put = [&](const std::string& kind, std::string lines, bool has_checksum) {
-    if (has_checksum)
-      lines = text("crc32c {:08x}\n{}", crc32c(std::as_bytes(std::span(lines))), lines);
-    ASSERT_OK(disk->write_file("/a/oncelog." + kind, std::as_bytes(std::span(lines))));
-  };
-  put("member", "7\n", true);
-  put("in-sync-times", "t-0 3 5\n", true);
-  put("remote-deletion.1", "t-0 id\n", true);
-  put("repairs", "damaged t-0\n", false);
-  put("moves", "t-0\n", false);
-
-  EXPECT_EQ(load_member_file(io.files(), "/a")->broker_epoch, 7);
-  EXPECT_EQ(read_in_sync_times(io.files(), "/a").at("t-0").time_ms, 5);
-  EXPECT_EQ(load_deletion_note(io.files(), "/a/oncelog.remote-deletion.1")->at(0).topic_id, "id");
-  HealthTable table;
-  ASSERT_OK(table.load(io.files(), "/a"));
-  EXPECT_TRUE(table.of({"t", 0}).is_damaged);
-  EXPECT_TRUE(load_moves(io.files(), "/a").contains({"t", 0}));
 }
 
 /// A store that lost power with three batches in its journal.
