@@ -45,7 +45,7 @@ void store_consumer_group(Process& process, Step& step) {
       step, [&](auto... done) { return process.offsets().store_consumer_group(change, done...); });
 }
 
-/// In a release without `expire_by_topic`, `expire` decides for each topic.
+/// In a release without `expire_by_topic`, `expire` can also decide for each topic.
 template <class AnyOffsetStore, class... Arguments>
 auto expire_by_topic(AnyOffsetStore& offsets, const Arguments&... arguments) {
   if constexpr (requires { offsets.expire_by_topic(arguments...); }) {
@@ -102,8 +102,7 @@ void add_offset_calls(Calls& calls) {
   };
   calls["OffsetStore.expire"] = [](Process& process, Step& step) {
     const std::string used = step.text("in_use");
-    // Depending on the release, a topic follows the group.
-    const auto in_use = [&](const std::string& group, const auto&...) { return group == used; };
+    const auto in_use = [&](const std::string& group) { return group == used; };
     process.out.result(process.offsets().expire(in_use));
   };
   calls["OffsetStore.expire_by_topic"] = [](Process& process, Step& step) {

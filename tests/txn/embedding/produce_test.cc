@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/response_error.h"
+
 #include "tests/txn/embedding/single_broker.h"
 #include "tests/txn/log_support.h"
 

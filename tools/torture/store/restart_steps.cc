@@ -209,8 +209,8 @@ void check_broker_epoch(Node& node) {
 /// The next start then upgrades the data directories, as it does those of release 0.1.9.
 void remove_format_versions(Node& node) {
   for (const std::string& path : node.machine.disk().paths()) {
-    if (path.ends_with(kFormatFile) && node.machine.disk().remove_file('/' + path).ok())
-      node.trace("  without /" + path);
+    if (!path.ends_with(kFormatFile) || path.starts_with("backup-")) continue;
+    if (node.machine.disk().remove_file('/' + path).ok()) node.trace("  without /" + path);
   }
 }
 

@@ -22,8 +22,12 @@ class DiskTransactions : public ::testing::Test {
   }
   std::vector<std::string> recover() {
     const auto io = small_io(IoBackend::kPosix);
-    return io.ok() ? recover_transactions({*io, folder_.string(), 8, 5}, told_).violations
-                   : std::vector<std::string>{to_string(io.error())};
+    if (!io.ok()) return {to_string(io.error())};
+    std::vector<std::string> violations;
+    for (const auto& failure :
+         recover_transactions({*io, folder_.string(), 8, 5}, told_).violations)
+      violations.push_back(failure.violation.what);
+    return violations;
   }
   test::TempDirectory folder_;
   TxnHistory told_;
