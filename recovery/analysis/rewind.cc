@@ -304,6 +304,7 @@ bool Rewinder::has_other_epoch(const BatchHeader& header) const {
 
 /// Returns whether every removed batch has been read. Gives up before it exceeds `bytes_max`.
 bool Rewinder::read_other_removed(std::int64_t bytes_max) {
+  if (source_.has_later_batches) return false;
   for (const SidecarSegment& segment : summaries_up_to(source_.state, INT64_MAX)) {
     if (segment.base_offset <= last_scanned_ || segment.last_offset < offset_) continue;
     bytes_max -= segment.size;

@@ -31,6 +31,8 @@ struct RewindSource {
   const TimeIndex& time_index;
   const TxnIndex& txn_index;
   std::optional<Offset> stored_log_start = {};  ///< see DataDir::stored_log_start
+  /// The log continues after the segments of `state`, and its producers reflect those batches too.
+  bool has_later_batches = false;
 };
 
 struct RewoundLog {

@@ -132,9 +132,9 @@ Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index
   const OffsetIndex offsets(next_base, options.segment_index_bytes);
   const TimeIndex times(next_base, options.segment_index_bytes);
   const TxnIndex txns(next_base);
-  ONCELOG_TRY_ASSIGN(
-      const RewoundLog rewound,
-      rewind_log(files_, {log_.directory(), state, offsets, times, txns}, end, options));
+  RewindSource source{log_.directory(), state, offsets, times, txns};
+  source.has_later_batches = true;
+  ONCELOG_TRY_ASSIGN(const RewoundLog rewound, rewind_log(files_, source, end, options));
   return encode_producer_snapshot(restore_producers(rewound.state.producers, end));
 }
 

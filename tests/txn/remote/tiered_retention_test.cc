@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "index/producer_snapshot.h"
 #include "tests/txn/remote/tiered_node.h"
 
 namespace oncelog::testing::tiered_retention {
@@ -99,6 +100,22 @@ TEST(TieredRetentionByAge, DeletesAnIdleRecordWithoutATimestampThatNoBackgroundW
 
     EXPECT_EQ(start_after_a_period(), 0) << "the roll writes the file, which dates the record";
     EXPECT_EQ(start_after_a_period(), 1) << is_tiered;
+  }
+}
+
+TEST(UploadedSnapshot, LacksAProducerThatOnlyALaterMarkerShows) {
+  const auto bucket = std::make_shared<SimBucket>();
+  TieredNode node(bucket);
+  node.append("uploaded");
+  node.roll();
+  node.end_transaction(7, ControlType::kAbort);
+
+  ASSERT_OK(node.log->sync_remote());
+
+  ASSERT_EQ(count_objects(*bucket, ".snapshot"), 1U);
+  for (const std::string& key : bucket->keys()) {
+    if (!key.ends_with(".snapshot")) continue;
+    EXPECT_EQ(decode_producer_snapshot(bucket->read(key).value(), 1).value().size(), 0U);
   }
 }
 

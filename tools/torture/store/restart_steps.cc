@@ -148,7 +148,8 @@ std::vector<OpenOutcome> open_listed_logs(Node& node, sim::Random& random) {
       node.accept(number, check_settings(node.known.names[number], stored));
     const LogOptions& wanted = node.known.options[number];
     keeps_stored = keeps_stored && stored.ok() && stored_config(*stored) == stored_config(wanted) &&
-                   wanted.durability == Durability::kDurable && !wanted.visibility;
+                   wanted.durability == Durability::kDurable && !wanted.visibility &&
+                   !wanted.sole_writer;
   }
   std::vector<OpenOutcome> outcomes;
   const bool together = random.percent(40);
@@ -205,7 +206,6 @@ void check_broker_epoch(Node& node) {
       "the store claims a clean shutdown in the outdated broker epoch " + std::to_string(found));
 }
 
-/// Returns false if corruption prevents the start.
 /// The next start then upgrades the data directories, as it does those of release 0.1.9.
 void remove_format_versions(Node& node) {
   for (const std::string& path : node.machine.disk().paths()) {
@@ -214,6 +214,7 @@ void remove_format_versions(Node& node) {
   }
 }
 
+/// Returns false if corruption prevents the start.
 bool try_start(Node& node, sim::Random& random, bool resolves_transactions) {
   if (node.known.last_id % 8 == 5) remove_format_versions(node);
   if (!open_store(node, random)) return true;
