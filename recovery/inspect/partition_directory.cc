@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "index/text_files.h"
+#include "recovery/inspect/format_file.h"
 #include "recovery/inspect/journal_index.h"
 #include "storage/internal/own_files.h"
 #include "storage/journal/journal_file.h"
@@ -125,6 +126,7 @@ Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& 
   out.name = parse_partition_name(last_component(out.path));
   out.in_use = is_data_dir_in_use(files, out.data_dir);
   if (out.name && !is_broker_directory(last_component(out.path))) {
+    ONCELOG_TRY(refuse_later_format(files, out.data_dir));
     const CheckpointedState checkpointed =
         read_checkpointed_state(files, out.data_dir, *out.name, out.notes, &out.read_errors);
     out.checkpoints = {checkpointed.log_start, checkpointed.high_watermark,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "index/text_files.h"
+#include "recovery/inspect/format_file.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/verify.h"
@@ -34,6 +35,7 @@ std::vector<TopicPartition> find_absent_partitions(FileSystem& files, const std:
 
 Status verify_meta_properties(FileSystem& files, const std::string& data_dir) {
   constexpr std::int64_t kMetaPropertiesBytesMax = 1 << 20;
+  ONCELOG_TRY(load_format_version(files, data_dir).status());
   const std::string path = data_dir + '/' + std::string(kMetaPropertiesFile);
   const auto bytes = read_whole_file(files, path, kMetaPropertiesBytesMax);
   if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? Status{} : bytes.status();

@@ -10,6 +10,7 @@
 
 #include "oncelog/forwarding_io.h"
 
+#include "storage/internal/own_files.h"
 #include "storage/io/posix_file_system.h"
 
 namespace oncelog {
@@ -17,9 +18,11 @@ namespace {
 
 /// The directory's own owner shows nothing, because root may keep its store in a user's directory.
 bool has_files_of_service(const std::string& directory) {
-  for (const char* name : {"/.lock", "/recovery-point-offset-checkpoint", "/oncelog.bucket"}) {
+  for (const std::string_view name :
+       {std::string_view(".lock"), std::string_view("recovery-point-offset-checkpoint"),
+        kBucketFileName}) {
     struct stat file {};
-    if (::lstat((directory + name).c_str(), &file) == 0) return file.st_uid != 0;
+    if (::lstat((directory + '/').append(name).c_str(), &file) == 0) return file.st_uid != 0;
   }
   return false;
 }

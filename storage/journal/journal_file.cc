@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/base/assert.h"
+#include "storage/internal/own_files.h"
 #include "storage/io/huge_pages.h"
 
 namespace oncelog {
@@ -69,7 +70,7 @@ std::string journal_path(const std::string& directory, JournalNumber number) {
 }
 
 std::string journal_temp_path(const std::string& directory, JournalNumber number) {
-  return directory + "/oncelog.tmp." + journal_file_name(number);
+  return directory + '/' + std::string(kTempPrefix) + journal_file_name(number);
 }
 
 Result<std::vector<JournalNumber>> list_journals(FileSystem& files, const std::string& directory) {

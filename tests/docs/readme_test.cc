@@ -102,7 +102,8 @@ TEST_F(Manual, DrawsEveryOffsetOfALog) {
 
 TEST_F(Manual, ListsEveryLogAndStoreOption) {
   const std::string page = text_of("docs/reference/configuration.md");
-  for (const char* header : {"txn/include/oncelog/log_options.h", "txn/include/oncelog/store.h"}) {
+  for (const char* header :
+       {"txn/include/oncelog/log_options.h", "txn/include/oncelog/store_options.h"}) {
     const auto lines =
         all_between(between(text_of(header), "Options {", "\n};") + '\n', "\n", "\n");
     ASSERT_FALSE(lines.empty()) << header;

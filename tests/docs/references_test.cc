@@ -94,6 +94,7 @@ Names dead_references(const fs::path& file, const std::string& text) {
     const std::string target = link.starts_with('#') ? file.filename().string() + link : link;
     if (!resolves(folder, target)) dead.push_back(link);
   }
+  if (file == "CHANGELOG.md") return dead;  // it also names the files that were removed
   for (const std::string& word : words_of(text)) {
     if (!names_a_file(word) || resolves(folder, word) || resolves({}, word)) continue;
     if (!names_a_public_header(word) && !resolves("docs/examples", word)) dead.push_back(word);

@@ -112,7 +112,7 @@ TEST_F(KeptHashes, ExpireWithTheirBucketOfProducers) {
   EXPECT_EQ(state.producers().size(), 1U);
 }
 
-TEST_F(KeptHashes, ExtendAVersion4SidecarToVersion5) {
+TEST_F(KeptHashes, EndTheSidecar) {
   add(7, 3, 2);
   Sidecar sidecar;
   sidecar.active.offset = 2;
@@ -121,9 +121,8 @@ TEST_F(KeptHashes, ExtendAVersion4SidecarToVersion5) {
 
   const std::vector<std::byte> with = encode_sidecar(sidecar);
 
-  EXPECT_EQ(load_be<std::int32_t>(without, 8), 4);
   EXPECT_EQ(load_be<std::int32_t>(with, 8), 5);
-  ASSERT_EQ(with.size(), without.size() + 4 + 72);
+  ASSERT_EQ(with.size(), without.size() + 72);
   const std::size_t last = with.size() - 36;
   EXPECT_EQ(
       (RecentBatch{load_be<ProducerId>(with, last), load_be<Offset>(with, last + 8),

@@ -38,8 +38,8 @@ SidecarSegment segment(Offset base, std::int64_t size, Offset last) {
 /// Where the checkpoint stands in the bytes of `example`.
 constexpr std::size_t kActiveAt = 32 + 3 * 145 + 4 + 145;
 
-/// Five hashes and one leader epoch.
-constexpr std::size_t kVersion4Bytes = 5 * 8 + 4 + 12;
+/// Five hashes, one leader epoch and no recent batch.
+constexpr std::size_t kAfterVersion3Bytes = 5 * 8 + 4 + 12 + 4;
 
 Sidecar example() {
   Sidecar sidecar;
@@ -90,7 +90,7 @@ TEST(Sidecar, RoundTripsAllFields) {
 TEST(Sidecar, ReadsVersion3WithoutHashesAndEpochs) {
   Sidecar expected = example();
   auto bytes = encode_sidecar(expected);
-  bytes.resize(bytes.size() - kVersion4Bytes);
+  bytes.resize(bytes.size() - kAfterVersion3Bytes);
   store_be(std::span(bytes), 8, std::int32_t{3});
   expected.sealed[2].aborted_hash = 0;
   expected.epochs.clear();
@@ -98,6 +98,14 @@ TEST(Sidecar, ReadsVersion3WithoutHashesAndEpochs) {
   EXPECT_EQ(decode_sidecar(sealed_sidecar(bytes)).value(), expected);
   add_aborted(expected.active.segment, {7, 30, 41, 42});
   EXPECT_EQ(expected.active.segment.aborted_hash, 0U) << "an unknown hash stays unknown";
+}
+
+TEST(Sidecar, ReadsVersion4WithoutRecentBatches) {
+  auto bytes = encode_sidecar(example());
+  bytes.resize(bytes.size() - 4);
+  store_be(std::span(bytes), 8, std::int32_t{4});
+
+  EXPECT_EQ(decode_sidecar(sealed_sidecar(bytes)).value(), example());
 }
 
 TEST(Sidecar, RoundTripsAnEmptyLog) {
@@ -111,7 +119,7 @@ TEST(Sidecar, HasTheBytesOfItsTable) {
 
   EXPECT_EQ(bytes[0], std::byte{'O'});
   EXPECT_EQ(bytes[7], std::byte{'1'});
-  EXPECT_EQ(load_be<std::int32_t>(bytes, 8), 4);
+  EXPECT_EQ(load_be<std::int32_t>(bytes, 8), 5);
   EXPECT_EQ(load_be<std::uint64_t>(bytes, 12), xxh3_64(std::span(bytes).subspan(20)));
   EXPECT_EQ(load_be<Offset>(bytes, 20), 2);
   EXPECT_EQ(load_be<std::uint32_t>(bytes, 28), 3U);
@@ -130,7 +138,7 @@ TEST(Sidecar, HasTheBytesOfItsTable) {
   EXPECT_EQ(load_be<std::uint32_t>(bytes, active + 177), 3U);
   EXPECT_EQ(load_be<ProducerId>(bytes, active + 181), 7);
   EXPECT_EQ(bytes[active + 181 + 30], std::byte{5});
-  EXPECT_EQ(bytes.size(), active + 181 + 3 * 31 + 6 * 24 + 4 + 2 * 8 + kVersion4Bytes);
+  EXPECT_EQ(bytes.size(), active + 181 + 3 * 31 + 6 * 24 + 4 + 2 * 8 + kAfterVersion3Bytes);
 }
 
 TEST(Sidecar, RefusesEveryCutAndEveryFlippedBit) {
@@ -148,7 +156,7 @@ TEST(Sidecar, RefusesEveryCutAndEveryFlippedBit) {
 TEST(Sidecar, NeverTrustsItsCounts) {
   const auto bytes = encode_sidecar(example());
   const std::size_t producers_at = kActiveAt + 177;
-  const std::size_t snapshots_at = bytes.size() - kVersion4Bytes - 20;
+  const std::size_t snapshots_at = bytes.size() - kAfterVersion3Bytes - 20;
   for (const std::size_t at : {std::size_t{28}, producers_at, snapshots_at}) {
     for (const std::uint32_t count : {0xffffffffU, 0x7fffffffU, 1U, 0U}) {
       auto changed = bytes;

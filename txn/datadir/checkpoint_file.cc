@@ -8,6 +8,7 @@
 #include "oncelog/state_file.h"
 
 #include "storage/base/assert.h"
+#include "storage/internal/own_files.h"
 #include "storage/segment/derived_file.h"
 
 namespace oncelog {
@@ -65,7 +66,7 @@ void OffsetCheckpointFile::set(const TopicPartition& log, Offset offset) {
 Status OffsetCheckpointFile::save(FileSystem& files, const std::string& directory,
                                   const OffsetCheckpoint& entries) {
   if (!invalid_.empty()) {
-    ONCELOG_TRY(replace_file(files, directory, "oncelog-damaged-" + name_, invalid_));
+    ONCELOG_TRY(replace_file(files, directory, std::string(kDamagedPrefix) + name_, invalid_));
     invalid_.clear();
   }
   std::string text = encode_offset_checkpoint(entries);

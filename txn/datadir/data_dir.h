@@ -147,6 +147,9 @@ class DataDir {
   /// Stores the format version for a writer that must also work on a full disk, where this succeeds
   /// without it.
   Status upgrade_format();
+  /// False if an offline tool has refused its command before it changed a log.
+  bool has_opened_log() const { return has_opened_log_; }
+  void note_opened_log() { has_opened_log_ = true; }
   Reserve& reserve() { return reserve_; }
   const Reserve& reserve() const { return reserve_; }
   /// Tests the disk by writing a checkpoint file, even if it is unchanged.
@@ -199,6 +202,7 @@ class DataDir {
   std::optional<std::string> found_marker_;
   OffsetCheckpoint found_ends_;  // each log reached at least this offset at startup
   std::atomic<bool> has_lost_data_{false};
+  std::atomic<bool> has_opened_log_{false};
   bool created_lock_file_ = false;
   bool is_native_ = lock_->native_handle() >= 0;
   bool is_borrowed_ = false;  // in maintenance, and it had partitions at startup

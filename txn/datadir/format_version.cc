@@ -1,40 +1,25 @@
-// Reads and writes `oncelog.format`.
+// Stores the version once, and only if the disk has room to spare.
 #include "txn/datadir/format_version.h"
 
 #include <cstddef>
 #include <vector>
 
-#include "oncelog/state_file.h"
-
-#include "storage/base/unknown_version.h"
-#include "storage/internal/own_files.h"
+#include "recovery/inspect/format_file.h"
 #include "storage/segment/derived_file.h"
 #include "txn/datadir/startup_scan.h"
 
 namespace oncelog {
 namespace {
 
-/// Releases 0.1.6 to 0.1.9 refuse a directory in which a state file has another version than 1.
-constexpr StateFile kStoredFormat{
-    .name = kFormatFile,
-    .remedy = "delete it, unless a later release of oncelog has opened the directory",
-    .version_line = "version=2",
-    .bytes_max = 4096};
 /// What remains free after the version is stored: enough for the offset checkpoints of a deletion.
 constexpr std::size_t kFormatMarginBytes = 64 << 10;
 
 }  // namespace
 
-Status refuse_later_format(FileSystem& files, const std::string& data_dir) {
-  const Status loaded = FormatVersion(files, data_dir).load();
-  return !loaded.ok() && is_unknown_version(loaded.error()) ? loaded : Status{};
-}
-
 Status FormatVersion::load() {
-  const Result<StateText> text = kStoredFormat.load(files_, data_dir_);
-  is_stored_ = text.ok();
-  if (text.ok() || text.error().code == ErrorCode::kNotFound) return {};
-  return unsupported_if_unknown_version(text.error());
+  ONCELOG_TRY_ASSIGN(const bool exists, load_format_version(files_, data_dir_));
+  is_stored_ = exists;
+  return {};
 }
 
 Status FormatVersion::store() {
@@ -57,7 +42,7 @@ Status FormatVersion::store_if_room() {
 
 /// REQUIRES: mutex_ is held.
 Status FormatVersion::save() {
-  ONCELOG_TRY(kStoredFormat.save(files_, data_dir_, ""));
+  ONCELOG_TRY(save_format_version(files_, data_dir_));
   is_stored_ = true;
   return {};
 }

@@ -2,10 +2,10 @@
 // ones.
 //
 // INVARIANTS  The version is durable before the directory gets a client's or a leader's batch, or a
-// file in a layout that release 0.1.9 cannot read. A full disk can postpone it, so the writer of
-// such a layout must check `is_stored`.
-// FORMAT  docs/internals/file-formats.md#format-version
-// THREADS  any thread. All functions but `is_stored` block.
+// file in a layout that release 0.1.9 cannot read. A full disk postpones it, and so does an offline
+// tool, so the writer of such a layout must check `is_stored`. FORMAT
+// docs/internals/file-formats.md#format-version THREADS  any thread. All functions but `is_stored`
+// block.
 #pragma once
 
 #include <atomic>
@@ -18,17 +18,12 @@
 
 namespace oncelog {
 
-/// For a reader that changes nothing: kUnsupportedFormat if the directory has a later version. A
-/// corrupt or unreadable version does not keep it from the records.
-Status refuse_later_format(FileSystem& files, const std::string& data_dir);
-
 class FormatVersion {
  public:
   FormatVersion(FileSystem& files, std::string data_dir)
       : files_(files), data_dir_(std::move(data_dir)) {}
 
-  /// A directory of an earlier release, or of Kafka, has no version. Errors: kUnsupportedFormat for
-  /// a later version, kDamaged for a corrupt one, and kIo.
+  /// Errors: those of `load_format_version`.
   Status load();
   bool is_stored() const { return is_stored_.load(std::memory_order_acquire); }
   /// Stores the version durably, unless it is stored.

@@ -1,4 +1,4 @@
-// The part of `response_error_of` for Produce, for callers that go on with an `Error`.
+// The part of `response_error_of` for Produce, for callers that continue with an `Error`.
 #pragma once
 
 #include <cstdint>

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "index/text_files.h"
+#include "recovery/inspect/format_file.h"
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
@@ -15,12 +16,10 @@
 #include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
-#include "txn/datadir/format_version.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
-#include "txn/log/copy/restricted_files.h"
 #include "txn/store/transaction_guard.h"
 
 namespace oncelog {
@@ -198,8 +197,6 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const CopyOptions& options) {
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
-  ONCELOG_TRY_ASSIGN(const std::string source, io.files().absolute_path(path));
-  ONCELOG_TRY(refuse_later_format(io.files(), data_dir_above(source)));
   return copy_one_partition(io, path, destination, options);
 }
 

@@ -7,10 +7,10 @@
 
 #include "oncelog/journal_view.h"
 
+#include "recovery/inspect/format_file.h"
 #include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
-#include "txn/datadir/format_version.h"
 #include "txn/datadir/startup_scan.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/remote/uploaded_part.h"

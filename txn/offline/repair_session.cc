@@ -30,10 +30,7 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
   const TopicPartition& name = *partition.name;
   // The data directory's marker and checkpoints do not cover the metadata log.
   if (is_broker_directory(to_string(name))) return apply(*files_, std::move(repair.plan)).status();
-  if (!std::exchange(has_begun_, true)) {
-    ONCELOG_TRY(directory_->upgrade_format());
-    ONCELOG_TRY(directory_->mark_unclean());
-  }
+  if (!std::exchange(has_begun_, true)) ONCELOG_TRY(directory_->mark_unclean());
   ONCELOG_TRY(record_table_truncation(*files_, *repair.plan));
   RecoveryEffects effects;
   effects.before_truncation = [&](Offset end) -> Status {
@@ -57,6 +54,7 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
 
 Status RepairSession::finish() {
   ONCELOG_TRY(directory_->write());
+  if (has_begun_) ONCELOG_TRY(directory_->upgrade_format());
   return directory_->was_clean() ? directory_->write_clean_marker() : Status{};
 }
 

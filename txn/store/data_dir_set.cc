@@ -296,7 +296,7 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   Status replayed = data_dir.replay_journal(replay, notes_);
   while (options_.sets_aside_corrupt_journal && is_corrupt_journal(replayed, data_dir.path())) {
     const std::string kept =
-        data_dir.path() + "/oncelog-damaged-journal-" +
+        data_dir.path() + '/' + std::string(kDamagedPrefix) + "journal-" +
         hex_of(make_uuid(data_dir.path(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
     ONCELOG_TRY(io_.files().rename(replayed.error().path, kept));
     ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
@@ -310,7 +310,8 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
     notes_.push_back(data_dir.path() + ": " + to_string(loss));
     events_.emit(StoreEvent::Kind::kDamaged, {}, notes_.back());
   }
-  ONCELOG_TRY(data_dir.upgrade_format());  // after the replay, which needs the space more
+  // The replay needs the space more. So does the work of an offline tool, so `close` does it then.
+  if (!options_.maintenance) ONCELOG_TRY(data_dir.upgrade_format());
   return format(data_dir, identity);
 }
 
@@ -458,6 +459,7 @@ Status DataDirSet::close(std::set<const DataDir*> unclean, std::int64_t broker_e
   for (DataDir* const data_dir : started_) {
     const bool is_clean = !unclean.contains(data_dir) && !data_dir->replayed_journal().exists();
     Status written = data_dir->write();
+    if (written.ok() && data_dir->has_opened_log()) written = data_dir->upgrade_format();
     if (written.ok() && is_clean) written = data_dir->write_clean_marker(broker_epoch);
     keep_first_error(first, std::move(written));
   }

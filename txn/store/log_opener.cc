@@ -118,6 +118,7 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
                        CommitStrategy commit) {
   if (loaded.report.verdict != Verdict::kNone) data_dir.note_data_loss();
   data_dir.update_copies(name, loaded.log_start);
+  data_dir.note_opened_log();
   data_dir.lower_cleaned_to(name, loaded.log_end);
   data_dir.lower_gaps_end(name, loaded.log_end);
   // A stale high watermark would expose the records that reuse the truncated offsets.

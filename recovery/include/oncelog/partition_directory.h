@@ -49,6 +49,7 @@ struct PartitionDirectory {
 /// Describes the partition directory at `path`. Errors:
 /// - kNotFound: the path does not exist.
 /// - kInvalidArgument: it is not a directory, or has neither a partition name nor a segment.
+/// - kUnsupportedFormat: a later release has opened its data directory.
 /// - kIo: it cannot be listed.
 Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& path);
 

@@ -89,9 +89,10 @@ std::vector<TopicPartition> find_absent_partitions(FileSystem& files, const std:
 /// Whether decoding failed on one of DecompressLimits, which is no evidence of corruption.
 bool exceeds_decode_limit(const Error& error);
 
-/// Checks a data directory's meta.properties. A missing file is valid. Errors:
-/// - kDamaged: the file is malformed, so the data directory cannot be opened.
-/// - kIo: it cannot be read.
+/// Checks a data directory's meta.properties and format version. A missing file is valid. Errors:
+/// - kDamaged: a file is malformed, so the data directory cannot be opened.
+/// - kUnsupportedFormat: a later release has opened the directory.
+/// - kIo: a file cannot be read.
 Status verify_meta_properties(FileSystem& files, const std::string& data_dir);
 
 }  // namespace oncelog

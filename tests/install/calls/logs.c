@@ -114,6 +114,7 @@ static void use_state(void) {
   CHECK_OK(oncelog_log_assign_leader_epoch(engine.log, 5));
   CHECK_OK(oncelog_producer_begin(engine.producer));
   CHECK_OK(oncelog_producer_send(engine.producer, engine.log, &record));
+  CHECK_OK(oncelog_producer_flush(engine.producer));
   CHECK_OK(oncelog_producer_abort(engine.producer));
   CHECK_OK(oncelog_producer_begin(engine.producer));
   CHECK_OK(oncelog_producer_send(engine.producer, engine.log, &record));

@@ -16,6 +16,7 @@
 #include "oncelog/sim_bucket.h"
 
 #include "index/sidecar.h"
+#include "recovery/inspect/format_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
 #include "tests/tools/broker/tiered_requests.h"
@@ -61,7 +62,7 @@ TEST(FileKinds, AreAllKnownToTheseTests) {
                   "moves",   "moving",          "remote-deletion", "repairs",
                   "reserve", "security",        "settings",        "sidecar",
                   "topics"};
-  known.insert({"bucket", "bucket-url", "heartbeat", "pending", "run"});
+  known.insert({"bucket", "bucket-url", "format", "heartbeat", "pending", "run"});
   // Nothing reads the contents of these.
   known.insert(
       {"barred", "deleted", "moved", "producer-ids", "restore", "secured", "tmp", "unconfirmed"});
@@ -211,6 +212,11 @@ TEST_F(FlippedBits, InTheRepairs) {
 TEST_F(FlippedBits, InTheMoves) {
   ASSERT_OK(save_moves(files(), "/a", {name_}));
   expect_each_flip_noticed("/a/oncelog.moves", [&] { return !load_moves(files(), "/a").empty(); });
+}
+
+TEST_F(FlippedBits, InTheFormatVersion) {
+  expect_each_flip_noticed("/a/oncelog.format",
+                           [&] { return load_format_version(files(), "/a").ok(); });
 }
 
 TEST_F(FlippedBits, InTheInSyncTimes) {

@@ -61,7 +61,8 @@ TEST(DeferredSync, NoBlockingCallWaitsForIt) {
     ASSERT_OK(reconfigure([&](LogOptions& o) { o.cleanup_compact = compacts; })(*log));
     ASSERT_OK(log->roll());
     const auto coordinator = TransactionCoordinator::open(store, {.partitions = 1}).value();
-    const auto producer = Producer::open({store, coordinator}, {.transactional_id = "p"}).value();
+    const auto producer =
+        Producer::open({store, coordinator}, {.transactional_id = "p", .batch_bytes = 1}).value();
     ASSERT_OK(producer->begin());
     ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
     ASSERT_LT(log->offsets().durable_end, log->offsets().log_end);

@@ -148,14 +148,14 @@ TEST_F(OpenedBackend, NamesTheFullDiskOnWhichATransactionTimedOut) {
       << to_string(flushed.error());
 }
 
-TEST_F(OpenedBackend, DoesNotChangeTheProducersOfAnAssembledBackend) {
+TEST_F(OpenedBackend, ReportsDiscardedRecordsAsAnAssembledOneDoes) {
   bool was_called = false;
   producer_ = Producer::open({backend_.store, backend_.coordinator}, {.linger_ms = 100}).value();
   ASSERT_OK(producer_->send({"out", 0}, {}, [&](const Result<Offset>&) { was_called = true; }));
 
   producer_.reset();
 
-  EXPECT_FALSE(was_called);
+  EXPECT_TRUE(was_called);
 }
 
 TEST_F(OpenedBackend, ForwardsARecordWithItsNullsAndHeaders) {

@@ -142,6 +142,7 @@ TEST_F(ConsumerResume, ReportsTheLossOfAbortedRecordsBelowItsPosition) {
   const auto producer = Producer::open(backend_, {.transactional_id = "p"}).value();
   ASSERT_OK(producer->begin());
   ASSERT_OK(producer->send(kA, {.key = "k"}));
+  ASSERT_OK(producer->flush());
   ASSERT_OK(producer->abort());
   consume_and_commit(0);
   replace_from(1, 3);

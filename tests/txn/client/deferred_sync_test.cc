@@ -58,7 +58,8 @@ TEST_F(TransactionFlushes, AreThreeForFourPartitionsAndFourWithOffsets) {
 
 TEST_F(TransactionFlushes, AreTwoPerPartitionAndTwoToCommitWithoutDeferral) {
   const auto producer =
-      Producer::open(backend_, {.transactional_id = "tx", .defer_sync = false}).value();
+      Producer::open(backend_, {.transactional_id = "tx", .batch_bytes = 1, .defer_sync = false})
+          .value();
   EXPECT_EQ(count_transaction(*producer, 4, false), 10);
 }
 
@@ -90,7 +91,8 @@ TEST_F(TransactionFlushes, AreFourWithTheCallsOfABroker) {
 TEST(DeferredSync, EndsWithACallbackAFlushOrTheMemoryLimit) {
   ClientMachine clients;
   const Log& log = clients.machine().log("a");
-  const auto producer = Producer::open(clients.backend(), {.transactional_id = "tx"}).value();
+  const auto producer =
+      Producer::open(clients.backend(), {.transactional_id = "tx", .batch_bytes = 1}).value();
   ASSERT_TRUE(producer->begin().ok());
 
   ASSERT_TRUE(producer->send(kA, {.value = "v"}, [](const Result<Offset>&) {}).ok());
@@ -109,10 +111,12 @@ TEST(DeferredSync, EndsWithACallbackAFlushOrTheMemoryLimit) {
 
 TEST(DeferredSync, RecordsThatALogLostPreventTheCommit) {
   ClientMachine clients;
-  const auto producer = Producer::open(clients.backend(), {.transactional_id = "tx"}).value();
+  const auto producer =
+      Producer::open(clients.backend(), {.transactional_id = "tx", .batch_bytes = 1}).value();
   ASSERT_TRUE(producer->begin().ok());
   for (const TopicPartition& name : {kB, kA, kA})
     ASSERT_TRUE(producer->send(name, {.value = "v"}).ok());
+  ASSERT_TRUE(clients.machine().log("a").flush().ok());
   ASSERT_TRUE(clients.machine().log("a").truncate(1).ok());
 
   EXPECT_EQ(code_of(producer->commit()), ErrorCode::kOutOfOrderSequence);
@@ -125,7 +129,7 @@ TEST(DeferredSync, EachRecordIsStoredOnceWhicheverSyncFails) {
   for (std::int64_t nth = 1; hits > 0; ++nth) {
     SCOPED_TRACE(nth);
     ClientMachine clients;
-    ProducerOptions options{.transactional_id = "tx"};
+    ProducerOptions options{.transactional_id = "tx", .batch_bytes = 1};
     options.reopen = [&](const Error&) -> Result<Backend> {
       clients.machine().sim().disk().power_cut(PowerCut::kNoneKept, 1);
       clients.kill_and_reopen();

@@ -120,7 +120,7 @@ TEST(Producer, CommitsNothingAfterAnErrorInTheTransaction) {
 
 TEST(Producer, IsFencedByTheNextOneOfItsName) {
   ClientMachine clients;
-  const auto first = producer_of(clients, {.transactional_id = "tx"});
+  const auto first = producer_of(clients, {.transactional_id = "tx", .batch_bytes = 1});
   ASSERT_TRUE(first->begin().ok());
   ASSERT_TRUE(first->send(kA, {.value = "first"}).ok());
 

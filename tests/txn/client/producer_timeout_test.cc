@@ -22,7 +22,7 @@ class TimedOutProducer : public ::testing::TestWithParam<ProducerEpoch> {
     backend_.coordinator = TransactionCoordinator::open(
                                backend_.store, {.partitions = 2, .resume_after_timeout = true})
                                .value();
-    producer_ = Producer::open(backend_, {.transactional_id = "tx"}).value();
+    producer_ = Producer::open(backend_, {.transactional_id = "tx", .batch_bytes = 1}).value();
     ASSERT_TRUE(producer_->begin().ok());
     ASSERT_TRUE(producer_->send(kA, {.value = "timed out"}).ok());
     ASSERT_TRUE(producer_->flush().ok());

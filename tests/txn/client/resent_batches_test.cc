@@ -26,10 +26,11 @@ class ResentBatches : public ::testing::Test {
     log_ = machine_.store().open_log(kOrders).value();
     backend_.offsets = OffsetStore::open(backend_.store, {.partitions = 1}).value();
     backend_.coordinator = TransactionCoordinator::open(backend_.store, {.partitions = 1}).value();
-    producer_ =
-        Producer::open(backend_,
-                       {.transactional_id = "job", .delivery_timeout_ms = 0, .two_phase = true})
-            .value();
+    producer_ = Producer::open(backend_, {.transactional_id = "job",
+                                          .batch_bytes = 1,
+                                          .delivery_timeout_ms = 0,
+                                          .two_phase = true})
+                    .value();
     ASSERT_OK(producer_->begin());
   }
 
@@ -40,8 +41,10 @@ class ResentBatches : public ::testing::Test {
   }
   /// Returns when the segment's write has failed, and before the log is reloaded.
   void await_failure() {
-    while (machine_.faults().hits_by_rule().at(1) == 0)
+    for (int polls = 0; machine_.faults().hits_by_rule().at(1) == 0; ++polls) {
+      ASSERT_LT(polls, 100'000) << "nothing was written";
       machine_.store().poll(1'000'000);
+    }
   }
   void send_and_lose(const std::string& value) {
     fail_writes();

@@ -91,7 +91,7 @@ constexpr std::array kLogReads{
     CostRow{"CheckpointTo",
             {3000, 30000, 30000, 3000},
             {1500, 15000, 15000, 1500},
-            {41, 41, 185, 41},
+            {43, 43, 187, 43},
             [](CostWorld& w) { ASSERT_OK(w.log().checkpoint_to("/backup")); }},
 };
 

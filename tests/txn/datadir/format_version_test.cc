@@ -1,4 +1,5 @@
 // The format version of a data directory: who stores it, and who refuses a later one.
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
 #include "oncelog/state_file.h"
+#include "oncelog/verify.h"
 
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
@@ -44,7 +46,8 @@ class DirectoryFormat : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_OK(machine_.start({"/a"}));
-    const std::shared_ptr<Log> log = machine_.store().open_log(name_).value();
+    const std::shared_ptr<Log> log =
+        machine_.store().open_log(name_, {.file_delete_delay_ms = 0}).value();
     for (int i = 0; i < 3; ++i) {
       ASSERT_OK(append_value(*log, std::string(100'000, 'v')));
       ASSERT_OK(log->roll());
@@ -79,23 +82,25 @@ TEST_F(DirectoryFormat, ACrashInTheFirstOpenLeavesTheVersionOrOnlyTheEarlierFile
   const std::vector<std::byte> earlier = machine_.disk().read_file(sidecar).value();
   std::map<bool, int> states;
 
-  machine_.for_each_crash_state(
-      [&] {
-        ASSERT_OK(machine_.start({"/a"}));
-        ASSERT_OK(append_value(*machine_.store().open_log(name_).value(), "new"));
-        ASSERT_OK(machine_.store().close());
-      },
-      [&](SimMachine& crashed) {
-        const bool was_upgraded = has_version(crashed, "/a");
-        ++states[was_upgraded];
-        EXPECT_TRUE(was_upgraded || crashed.disk().read_file(sidecar).value() == earlier);
-        ASSERT_OK(crashed.start({"/a"}));
-        EXPECT_TRUE(has_version(crashed, "/a"));
-        EXPECT_EQ(crashed.paths_with("a/oncelog.tmp."), std::vector<std::string>());
-        const Offset end = crashed.store().open_log(name_).value()->offsets().log_end;
-        EXPECT_TRUE(end == 3 || (was_upgraded && end == 4)) << end;
-      });
+  std::vector<std::shared_ptr<SimDisk>> disks;
+  machine_.on_operation([&](const SimOperation&) { disks.push_back(machine_.disk().clone()); });
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(append_value(*machine_.store().open_log(name_).value(), "new"));
+  ASSERT_OK(machine_.store().close());
+  machine_.on_operation(nullptr);
 
+  for (std::size_t point = 0; point < 2 * disks.size(); ++point) {
+    SimMachine crashed(disks[point / 2]->clone());
+    if (point % 2 == 1) crashed.lose_power(PowerCut::kSubset, point);
+    const bool was_upgraded = has_version(crashed, "/a");
+    ++states[was_upgraded];
+    EXPECT_TRUE(was_upgraded || crashed.disk().read_file(sidecar).value() == earlier) << point;
+    ASSERT_OK(crashed.start({"/a"}));
+    EXPECT_TRUE(has_version(crashed, "/a"));
+    EXPECT_EQ(crashed.paths_with("a/oncelog.tmp."), std::vector<std::string>()) << point;
+    const Offset end = crashed.store().open_log(name_).value()->offsets().log_end;
+    EXPECT_TRUE(end == 3 || (was_upgraded && end == 4)) << point << ": " << end;
+  }
   EXPECT_EQ(states.size(), 2U);
 }
 
@@ -114,6 +119,34 @@ TEST_F(DirectoryFormat, ANearlyFullDiskOpensAndFreesSpaceBeforeItAcceptsAppends)
   EXPECT_OK(append_value(*log, "fits"));
   EXPECT_EQ(log->offsets().log_end, 4);
   machine_.lose_power();
+  EXPECT_TRUE(has_version(machine_, "/a"));
+}
+
+TEST_F(DirectoryFormat, ADirectoryWithoutRoomForItIsReportedAsFull) {
+  machine_.options().background = true;
+  machine_.options().reserve_bytes = 0;
+  machine_.disk().set_capacity(machine_.disk().used_bytes() + (32 << 10));
+  ASSERT_OK(machine_.start({"/a"}));
+  const std::shared_ptr<Log> log = machine_.store().open_log(name_).value();
+
+  EXPECT_ERROR(ErrorCode::kDiskFull, append_value(*log, "fits"));
+  machine_.io().clock().advance_ms(1000);
+  machine_.run_until_idle();
+
+  EXPECT_GT(std::ranges::count(machine_.events(), StoreEvent::Kind::kDiskFull, &StoreEvent::kind),
+            0);
+}
+
+TEST_F(DirectoryFormat, AnOfflineToolStoresItAfterItsWorkOnALog) {
+  machine_.options().maintenance = true;
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(machine_.store().close());
+  ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(machine_.store().open_log(name_).value()->delete_records(1));
+  EXPECT_FALSE(has_version(machine_, "/a"));
+
+  ASSERT_OK(machine_.store().close());
+
   EXPECT_TRUE(has_version(machine_, "/a"));
 }
 
@@ -171,7 +204,8 @@ TEST_F(DirectoryFormat, ALaterVersionIsRefusedWithoutAChange) {
   const auto before = contents();
 
   for (const Status& refused :
-       {open_read_only(), repair_partitions(machine_.io().files(), "/a", {}).status(),
+       {open_read_only(), find_partition(machine_.io().files(), "/a/t-0").status(),
+        repair_partitions(machine_.io().files(), "/a", {}).status(),
         back_up_data_directory(machine_.io(), "/a", "/whole").status(),
         copy_partition_directory(machine_.io(), "/a/t-0", "/one").status(),
         machine_.start({"/a"})}) {
@@ -190,6 +224,7 @@ TEST_F(DirectoryFormat, ACorruptVersionStopsOnlyWritersUntilItIsDeleted) {
 
   EXPECT_OK(open_read_only());
   EXPECT_OK(back_up_data_directory(machine_.io(), "/a", "/whole"));
+  EXPECT_ERROR(ErrorCode::kDamaged, verify_meta_properties(machine_.io().files(), "/a"));
   EXPECT_ERROR(ErrorCode::kDamaged, machine_.start({"/a"}));
 
   ASSERT_OK(machine_.disk().remove_file("/a/oncelog.format"));

@@ -22,7 +22,9 @@ class TransactionFlushesWithJournal : public ::testing::Test {
     backend_ = machine_.open_backend();
   }
   std::unique_ptr<Producer> open_producer(bool defer_sync = true) {
-    return Producer::open(backend_, {.transactional_id = "tx", .defer_sync = defer_sync}).value();
+    return Producer::open(backend_,
+                          {.transactional_id = "tx", .batch_bytes = 1, .defer_sync = defer_sync})
+        .value();
   }
   void expect_committed() {
     ++transactions_;

@@ -57,7 +57,8 @@ struct OpenTransaction {
     machine.log_options().zero_ahead_commits = kUnlimited;
     machine.start(kTxnLogs);
     backend = machine.open_backend();
-    ProducerOptions options{.transactional_id = "tx", .delivery_timeout_ms = 1'000};
+    ProducerOptions options{
+        .transactional_id = "tx", .batch_bytes = 1, .delivery_timeout_ms = 1'000};
     if (reopens) options.reopen = [this](const Error&) -> Result<Backend> { return reopen(); };
     producer = Producer::open(backend, options).value();
     send_transaction(*producer, 0);

@@ -39,9 +39,10 @@ class TransactionOutage : public ::testing::Test {
     machine_.store = Store::open(machine_.options).value();
   }
   void send_to_both() {
-    producer_ = Producer::open({machine_.store, coordinator_},
-                               {.transactional_id = "tx", .delivery_timeout_ms = 0})
-                    .value();
+    producer_ =
+        Producer::open({machine_.store, coordinator_},
+                       {.transactional_id = "tx", .batch_bytes = 1, .delivery_timeout_ms = 0})
+            .value();
     ASSERT_TRUE(producer_->begin().ok());
     ASSERT_TRUE(producer_->send(kNear, {.value = "v"}).ok());
     ASSERT_TRUE(producer_->send(kFar, {.value = "v"}).ok());

@@ -182,7 +182,8 @@ TEST_P(SmallStore, AnAbortAfterASendToAClosedLogDoesNotWait) {
   open_backend();
   const auto producer = open_producer().value();
   ASSERT_OK(producer->begin());
-  ASSERT_FALSE(producer->send(kRefunds, {.value = "v"}).ok());
+  ASSERT_OK(producer->send(kRefunds, {.value = "v"}));
+  ASSERT_FALSE(producer->flush().ok());
   const std::int64_t before_ms = machine_.io().clock().wall_ms();
 
   EXPECT_OK(producer->abort());

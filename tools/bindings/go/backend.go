@@ -42,8 +42,7 @@ type BackendOptions struct {
 	Coordinator Settings
 }
 
-// Backend is a store with its logs, offset store and coordinator. Its transactional producers
-// collect records in batches even without linger.ms.
+// Backend is a store with its logs, offset store and coordinator.
 type Backend struct {
 	Store       *Store
 	Offsets     *OffsetStore

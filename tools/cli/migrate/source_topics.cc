@@ -9,6 +9,7 @@
 #include "oncelog/store.h"
 #include "oncelog/verify.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/metadata/stored_topic_config.h"
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/metadata/topic_copies.h"
@@ -73,7 +74,8 @@ class SourceTopicReader {
     bool has_catalog = false;
     for (const PartitionListing* const listing : listings) {
       sources.data_dirs.push_back(listing->data_dir);
-      has_catalog = has_catalog || files_.stat(listing->data_dir + "/oncelog.catalog").ok();
+      has_catalog =
+          has_catalog || files_.stat(listing->data_dir + '/' + std::string(kCatalogFile)).ok();
     }
     if (has_catalog) {
       ONCELOG_TRY_ASSIGN(const auto logs, logs_in_catalog(sources.data_dirs));

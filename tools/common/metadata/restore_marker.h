@@ -7,10 +7,12 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "storage/internal/own_files.h"
+
 namespace oncelog::tools {
 
 inline std::string restore_marker_path(const std::string& data_dir) {
-  return data_dir + "/oncelog.restore";
+  return data_dir + '/' + std::string(kUnfinishedCopyFile);
 }
 
 inline bool has_unfinished_restore(FileSystem& files, const std::string& data_dir) {

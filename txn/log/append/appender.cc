@@ -224,10 +224,11 @@ Status Appender::check_space(const AppendOp& op) const {
   const bool is_coordinator = op.options.origin == AppendOrigin::kCoordinator;
   if (is_coordinator) return {};
   if (!env_.data_dir->reserve().is_full()) {
-    // This writes only if the disk was full when the store first opened the directory.
+    // This writes only in an offline tool, or if the disk was full at the directory's first open.
     FormatVersion& format = env_.data_dir->format();
     Status stored = format.is_stored() ? Status{} : format.store_if_room();
     if (stored.ok() || stored.error().code != ErrorCode::kDiskFull) return stored;
+    env_.data_dir->reserve().set_full();
   }
   std::string message = "the disk is full: appends resume when space is available";
   if (metadata_.options().cleanup_compact)

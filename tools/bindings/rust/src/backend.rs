@@ -32,8 +32,7 @@ pub struct BackendOptions<'a> {
     pub coordinator: Settings<'a>,
 }
 
-/// A store with its logs, offset store and coordinator. Its transactional producers collect
-/// records in batches even without `linger.ms`.
+/// A store with its logs, offset store and coordinator.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[allow(missing_docs)]
