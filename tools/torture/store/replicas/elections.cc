@@ -84,9 +84,11 @@ void elect_uncleanly(World& world, Node& replica, sim::Random& random) {
   const Offset start = replica.replicated()->offsets().log_start;
   world.allow_retention();
   replica.model().awaits_bucket = true;
-  // A log that is replaced by the bucket's history can get the bucket's start too.
+  // A log that is replaced by the bucket's history can get the bucket's start too. That includes a
+  // log whose replacement a crash has interrupted.
   if (const RemoteManifest uploaded = world.read_manifest(world.id);
-      std::max(start, replica.history().common_end(world.official())) < uploaded.end)
+      std::max(start, replica.history().common_end(world.official())) < uploaded.end ||
+      replica.replicated()->remote_state().needs_restart)
     replica.model().start_min = std::min(replica.model().start_min, uploaded.start);
   restart_as_leader(world, replica, random);
   if (!replica.is_usable()) return;
