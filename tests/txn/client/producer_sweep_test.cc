@@ -30,7 +30,8 @@ std::vector<ProducerMoment> run_deferred_transactions(ProducerEpoch first_epoch)
   stored.producer_epoch = static_cast<ProducerEpoch>(first_epoch - 1);
   machine.store_record("tx", stored);
   EXPECT_TRUE(machine.open_coordinator().ok());
-  const auto producer = Producer::open(clients.backend(), {.transactional_id = "tx", .batch_bytes = 1}).value();
+  const auto producer =
+      Producer::open(clients.backend(), {.transactional_id = "tx", .batch_bytes = 1}).value();
   ProducerMoment now;
   machine.sim().io().on_operation([&](const SimOperation&) {
     moments.push_back({machine.sim().disk().clone(), now.requested, now.acknowledged});
@@ -56,7 +57,7 @@ void take_over_without_a_log(const std::shared_ptr<SimDisk>& disk) {
   Machine machine(disk, false);
   machine.close_log("a");
   ASSERT_TRUE(machine.open_coordinator().ok());
-  const Status taken = machine.coordinator().init_producer({.transactional_id = "tx", .batch_bytes = 1}).status();
+  const Status taken = machine.coordinator().init_producer({.transactional_id = "tx"}).status();
   ASSERT_TRUE(taken.ok() || taken.error().code == ErrorCode::kConcurrentTransactions);
   machine.close();
 }
@@ -64,7 +65,8 @@ void take_over_without_a_log(const std::shared_ptr<SimDisk>& disk) {
 void expect_one_outcome(const std::shared_ptr<SimDisk>& disk, const ProducerMoment& moment) {
   ClientMachine clients(disk);
   Machine& machine = clients.machine();
-  const auto producer = Producer::open(clients.backend(), {.transactional_id = "tx", .batch_bytes = 1}).value();
+  const auto producer =
+      Producer::open(clients.backend(), {.transactional_id = "tx", .batch_bytes = 1}).value();
   ASSERT_TRUE(producer->begin().ok());
   for (const std::string& topic : kTopics)
     ASSERT_TRUE(producer->send(partition(topic), {.value = "after"}).ok());

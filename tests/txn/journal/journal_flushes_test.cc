@@ -22,9 +22,9 @@ class TransactionFlushesWithJournal : public ::testing::Test {
     backend_ = machine_.open_backend();
   }
   std::unique_ptr<Producer> open_producer(bool defer_sync = true) {
-    return Producer::open(backend_,
-                          {.transactional_id = "tx", .batch_bytes = 1, .defer_sync = defer_sync})
-        .value();
+    ProducerOptions options{.transactional_id = "tx", .defer_sync = defer_sync};
+    if (!defer_sync) options.batch_bytes = 1;
+    return Producer::open(backend_, options).value();
   }
   void expect_committed() {
     ++transactions_;

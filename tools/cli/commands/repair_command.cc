@@ -132,7 +132,9 @@ Result<RepairReport> repair_listed(const std::shared_ptr<Io>& io, const Partitio
     ONCELOG_TRY(check_may_modify(directory));
   if (const Status valid = verify_meta_properties(io->files(), listing.data_dir); !valid.ok()) {
     Error error = valid.error();
-    error.message += "; restore this file, or correct it with the broker's cluster.id and node.id";
+    if (error.path.ends_with("/meta.properties"))
+      error.message +=
+          "; restore this file, or correct it with the broker's cluster.id and node.id";
     return error;
   }
   // A journal left by a crash may hold batches that the segments lack.
