@@ -104,7 +104,7 @@ TEST(DeferredSync, EndsWithACallbackAFlushOrTheMemoryLimit) {
 
   ASSERT_TRUE(producer->send(kA, {.value = "v"}).ok());
   const std::string large(900'000, 'x');
-  for (int i = 0; i < 5; ++i)
+  for (int i = 0; i < 10; ++i)  // up to 4 MiB of them can still be on their way
     ASSERT_TRUE(producer->send(kB, {.value = large}).ok());
   EXPECT_EQ(log.offsets().durable_end, 3);
 }

@@ -113,8 +113,8 @@ TEST_F(DirectoryFormat, ANearlyFullDiskOpensAndFreesSpaceBeforeItAcceptsAppends)
   EXPECT_FALSE(has_version(machine_, "/a"));
 
   ASSERT_OK(log->delete_records(2));
-  ASSERT_OK(log->apply_retention());
-  machine_.run_until_idle();
+  for (int pass = 0; pass < 2; ++pass)  // the second removes the files that the first has renamed
+    ASSERT_OK(log->apply_retention());
 
   EXPECT_OK(append_value(*log, "fits"));
   EXPECT_EQ(log->offsets().log_end, 4);
