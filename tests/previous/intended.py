@@ -10,7 +10,7 @@ RETENTION = r"Log\.(close|apply_retention)|Backend\.close|wait|traffic"
 def keeps_journaled_records(found: Difference) -> bool:
     """Retention met a future timestamp in the journal, and the new release has removed less.
 
-    The previous release dated that segment by its unwritten file, and rolled it as expired.
+    The previous release dated that segment by its unwritten file.
     """
     has_journal = has_steps(found, r"\w+\.open .*(preset=|commit=kSharedJournal)")
     if found.name.endswith("committed"):
