@@ -52,7 +52,7 @@ class WritingCommandsTest {
     refused("compact", "plain");
     refused("recover", "__cluster_metadata");
     Files.delete(data.resolve("plain-0/" + SEGMENT + ".index"));
-    edit(Set.of(), "repair", "plain");
+    edit(Set.of("oncelog.format"), "repair", "plain");
     edit(Set.of(), "recover", "running");
     edit(Set.of(), "produce", "plain", "--transaction");
     edit(Set.of(), "delete-records", "plain", 1);
