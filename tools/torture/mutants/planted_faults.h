@@ -26,6 +26,8 @@ struct PlantedFault {
   TortureMode mode = TortureMode::kSim;
   /// Of kCluster: the kind of injected fault that it needs, if few seeds would find it otherwise.
   std::string_view favoured_fault = {};
+  /// Of kTiered: only the seeds with many future timestamps can find it, so only those are tried.
+  bool needs_future_timestamps = false;
 };
 std::span<const PlantedFault> planted_faults();
 

@@ -13,6 +13,7 @@
 #include "tools/torture/harness/processes.h"
 #include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/run.h"
+#include "tools/torture/store/store_swarm.h"
 #include "tools/torture/txn/txn_run.h"
 
 namespace oncelog::torture {
@@ -91,6 +92,14 @@ bool export_trial(const Trial& trial, const PlantedFault& fault, const std::stri
   return static_cast<bool>(out.flush());
 }
 
+/// The first seed from `seed` on that can find the fault.
+std::uint64_t suitable_seed(const PlantedFault& fault, std::uint64_t seed) {
+  while (fault.needs_future_timestamps &&
+         !store_level::draw_store_swarm(seed, store_level::Subset::kTiered).has_future_timestamps)
+    ++seed;
+  return seed;
+}
+
 /// Runs in a process of its own, and returns its exit code. Runs `trials` if there are any, and
 /// otherwise the range of seeds.
 int search(const PlantedFault& fault, const SelfTestOptions& options,
@@ -101,10 +110,10 @@ int search(const PlantedFault& fault, const SelfTestOptions& options,
   Progress progress;
   Trial trial;
   const std::uint64_t count = trials.empty() ? options.seeds_max : trials.size();
-  for (std::uint64_t i = 0; i < count && !progress.found; ++i) {
-    trial = trials.empty()
-                ? Trial{fault.mode, fault.found_by, options.first_seed + i, fault.favoured_fault}
-                : trials[i];
+  for (std::uint64_t i = 0, seed = options.first_seed; i < count && !progress.found; ++i, ++seed) {
+    seed = suitable_seed(fault, seed);
+    trial =
+        trials.empty() ? Trial{fault.mode, fault.found_by, seed, fault.favoured_fault} : trials[i];
     progress.seed = trial.seed;
     // Sent first, so that the parent knows the seed of an abort.
     if (!parent.send(progress)) return 2;
