@@ -147,7 +147,7 @@ class DataDir {
   /// Stores the format version for a writer that must also work on a full disk, where this succeeds
   /// without it.
   Status upgrade_format();
-  /// False if an offline tool has refused its command before it changed a log.
+  /// Since the directory was opened. An offline tool that refuses its command opens none.
   bool has_opened_log() const { return has_opened_log_; }
   void note_opened_log() { has_opened_log_ = true; }
   Reserve& reserve() { return reserve_; }

@@ -93,9 +93,9 @@ class Producer {
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
   /// Waits for the submitted batches, and discards the other records with a warning. An open
-  /// transaction is left to time out or to the next producer.
-  /// The discarded records' callbacks receive kNotOpen, so the variables
-  /// that they capture must outlive the producer. Their exceptions are ignored.
+  /// transaction is left to time out or to the next producer. The discarded records' callbacks
+  /// receive kNotOpen, so the variables that they capture must outlive the producer. Their
+  /// exceptions are ignored.
   ~Producer();
 
   /// Adds a record to the partition's batch; the timestamp defaults to the current time. Records of
