@@ -7,6 +7,7 @@
 #include <string>
 
 #include "oncelog/io.h"
+#include "oncelog/log_options.h"
 #include "oncelog/store_options.h"
 
 #include "storage/io/shared_sync.h"
