@@ -48,13 +48,12 @@ Result<ProduceOptions> import_produce_options(const oncelog_produce_options* opt
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
   constexpr std::uint32_t kOfAppends =
       ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_VALIDATE_IN_BACKGROUND;
-  ONCELOG_TRY(check_flags(given.flags, kOfAppends | ONCELOG_PRODUCE_VERIFY_FIRST));
+  ONCELOG_TRY(check_flags(given.flags, kOfAppends));
   ONCELOG_TRY(check_range("api_version", given.api_version, 0, INT16_MAX));
   ProduceOptions result{.api_version = static_cast<std::int16_t>(given.api_version)};
   if (given.transactional_id != nullptr) result.transactional_id = given.transactional_id;
   if ((given.flags & ONCELOG_APPEND_DURABLE) != 0) result.durability = Durability::kDurable;
   result.validate_in_background = (given.flags & ONCELOG_APPEND_VALIDATE_IN_BACKGROUND) != 0;
-  result.verify_first = (given.flags & ONCELOG_PRODUCE_VERIFY_FIRST) != 0;
   return result;
 }
 

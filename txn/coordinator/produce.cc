@@ -68,7 +68,6 @@ Result<std::optional<WriteToVerify>> admit_batch(const TopicPartition& name, Buf
                       "the batch is transactional, but the request has no transactional id");
   }
   WriteToVerify write{name, {header.producer_id, header.producer_epoch}, header.base_sequence};
-  if (!options.verify_first) return std::optional(std::move(write));
   // The validation rejects all of these. Kafka does not verify a request with a second batch, and
   // the verification would take a negative value for the caller's mistake.
   const std::span<const std::byte> rest = batch.bytes().subspan(view->bytes().size());
@@ -82,8 +81,8 @@ Result<std::optional<WriteToVerify>> admit_batch(const TopicPartition& name, Buf
 }  // namespace
 
 /// A request on its way from the caller, through the coordinator if it has a transactional id, to
-/// its logs. The caller's thread validates each batch. With `ProduceOptions::verify_first`, an
-/// invalid one still passes the coordinator, without its bytes, and reports its error afterwards.
+/// its logs. The caller's thread validates each batch. An invalid transactional one still passes
+/// the coordinator, without its bytes, and reports its error afterwards.
 ///
 /// THREADS  the caller's, then the control shard's. Each batch completes on the shard of its log.
 /// LIFETIME  a shard's driver may destroy it, so it holds no `Log`, and gives its callbacks away.
@@ -187,7 +186,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
                        admit_batch(part.log->name(), batch, options));
     part.validity = part.log->validate(std::move(batch), part);
     if (!part.validity.ok()) {
-      if (!write || !options.verify_first) return part.validity;
+      if (!write) return part.validity;
       part.bytes = Buffer();
     }
     part.timer.end(shard.metrics().validate);

@@ -70,7 +70,7 @@ std::vector<oncelog::WaitPosition> read_pages(Call& call, oncelog::Isolation iso
 
 void produce(Call& call) {
   const oncelog::Backend& backend = call.broker.backend;
-  oncelog::ProduceOptions options{.api_version = call.version, .verify_first = true};
+  oncelog::ProduceOptions options{.api_version = call.version};
   if (call.version >= 3) options.transactional_id = call.in.nullable_string();
   call.responds = call.in.int16() != 0;  // acks
   call.in.int32();                       // the timeout, which applies only to replication

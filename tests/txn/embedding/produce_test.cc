@@ -80,12 +80,13 @@ TEST_P(ProduceCall, ReturnsTheCodesOfTheRequestsVersion) {
   EXPECT_EQ(log_->offsets().log_end, 0);
 }
 
-TEST_P(ProduceCall, AddsNoPartitionForACorruptBatch) {
+TEST_P(ProduceCall, AddsThePartitionOfACorruptBatchAsKafkaDoes) {
   Buffer batch = batch_from(init(2), 0);
   batch.mutable_bytes().back() ^= std::byte{1};
 
   EXPECT_EQ(kafka_code(std::move(batch), {12, "shop"}), 2);
-  EXPECT_EQ(coordinator().describe("shop").value().state, TransactionState::kEmpty);
+  EXPECT_EQ(coordinator().describe("shop").value().partitions, std::vector{log_->name()});
+  EXPECT_EQ(log_->offsets().log_end, 0);
 }
 
 TEST_P(ProduceCall, RefusesTheInternalTopics) {

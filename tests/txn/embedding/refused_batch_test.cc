@@ -244,12 +244,11 @@ TEST_F(RefusedBatch, IsNotOvertakenIfThereWasNoRoomForItsNote) {
   EXPECT_EQ(append(9, 0, 8), kStored);
 }
 
-TEST_F(RefusedBatch, WithKafkasOrderAnInvalidOneIsVerifiedFirst) {
+TEST_F(RefusedBatch, AnInvalidOneIsVerifiedFirst) {
   ASSERT_OK(log_->configure({{"max.message.bytes", "1000"}}));
   const TransactionalProducer fenced = init(2);
   const TransactionalProducer producer = init(2);
-  const ProduceOptions options{.api_version = 12, .transactional_id = "shop", .verify_first = true};
-  EXPECT_EQ(produce(corrupted(batch_of(fenced, 0)), {12, "shop"}), kCorrupt);
+  const ProduceOptions options{.api_version = 12, .transactional_id = "shop"};
   EXPECT_EQ(produce(corrupted(batch_of(fenced, 0)), options), 47);
 
   EXPECT_EQ(code_of(coordinator().produce(*log_, corrupted(batch_of(producer, 0)), options)),
@@ -258,18 +257,18 @@ TEST_F(RefusedBatch, WithKafkasOrderAnInvalidOneIsVerifiedFirst) {
   EXPECT_EQ(log_->offsets().log_end, 0);
 }
 
-TEST_F(RefusedBatch, WithKafkasOrderANegativeSequenceOrEpochIsAnInvalidRecord) {
+TEST_F(RefusedBatch, ANegativeSequenceOrEpochIsAnInvalidRecord) {
   const auto [id, epoch] = init(2).identity;
-  const ProduceOptions options{.api_version = 12, .transactional_id = "shop", .verify_first = true};
+  const ProduceOptions options{.api_version = 12, .transactional_id = "shop"};
   EXPECT_EQ(produce(make_batch({id, epoch, -2, 1, true}), options), 87);
   EXPECT_EQ(produce(make_batch({id, -1, 0, 1, true}), options), 87);
 }
 
-TEST_F(RefusedBatch, WithKafkasOrderOneThatIsTooLargeCanBeSplit) {
+TEST_F(RefusedBatch, OneThatIsTooLargeCanBeSplit) {
   ASSERT_OK(log_->configure({{"max.message.bytes", "1000"}}));
   const TransactionalProducer producer = init();
   ASSERT_OK(coordinator().add_partitions(producer, {log_->name()}));
-  const ProduceOptions options{.api_version = 7, .transactional_id = "shop", .verify_first = true};
+  const ProduceOptions options{.api_version = 7, .transactional_id = "shop"};
   const auto [id, epoch] = producer.identity;
   ASSERT_EQ(produce(make_batch({id, epoch, 0, 2, true, SimClock::kStartMs, std::string(600, 'v')}),
                     options),

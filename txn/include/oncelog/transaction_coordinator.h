@@ -89,14 +89,7 @@ struct ProduceOptions {
   std::int16_t api_version = -1;  ///< of the request; must be set
   std::optional<std::string> transactional_id = {};
   std::optional<Durability> durability = {};  ///< as in AppendOptions
-  /// As in AppendOptions. A batch that a worker finds invalid has already added its partition to
-  /// the transaction.
-  bool validate_in_background = false;
-  /// Checks in Kafka's order, so that a broker returns Kafka's error codes: a transactional batch
-  /// is verified even if it is invalid, and an error of its transaction takes precedence. The
-  /// producer's later batches then wait for its retry, and from version 12 its partition joins the
-  /// transaction. By default, an invalid batch does not reach the coordinator.
-  bool verify_first = false;
+  bool validate_in_background = false;        ///< as in AppendOptions
 };
 
 /// One partition of a Produce request.
@@ -244,6 +237,11 @@ class TransactionCoordinator {
   /// transactional batch as `begin_write` does, and appends it. Other batches are only appended,
   /// and the message sets of versions 0 to 2 are converted first. A producer's batches are appended
   /// in the order of the calls. Validation runs on the calling thread.
+  ///
+  /// As in Kafka, a transactional batch is verified even if it is invalid, and an error of its
+  /// transaction takes precedence. The producer's later batches then wait for its retry, and from
+  /// version 12 its partition joins the transaction.
+  ///
   /// Errors, for which `kafka_error_of` gives the code of the response:
   /// - kInvalidTopic: the log belongs to __consumer_offsets or __transaction_state.
   /// - kUnsupportedCompression: zstd needs version 7.

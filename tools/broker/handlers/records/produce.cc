@@ -286,8 +286,7 @@ void ProduceCall::produce_all(TransactionCoordinator& coordinator) {
       .api_version = context_.version,
       .transactional_id = is_verified ? request_.transactional_id : std::nullopt,
       .durability = durability(),
-      .validate_in_background = true,
-      .verify_first = true};
+      .validate_in_background = true};
   std::function<void(Status)> queued;
   if (is_verified)
     queued =
