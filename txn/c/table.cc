@@ -4,6 +4,7 @@
 #include "txn/c/arguments.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
+#include "txn/client/table_borrow.h"
 
 struct oncelog_table {
   std::shared_ptr<oncelog::c::SharedStore> owner;
@@ -30,7 +31,8 @@ oncelog_error* oncelog_table_get(oncelog_table* table, oncelog_bytes key, oncelo
     ONCELOG_REQUIRE(table);
     ONCELOG_TRY_ASSIGN(const std::string name, import_string("key", key));
     ONCELOG_REQUIRE(value);
-    ONCELOG_TRY_ASSIGN(const auto found, table->table->get(name));
+    // The copy that Table::get() returns would have no owner.
+    ONCELOG_TRY_ASSIGN(const auto found, borrow_value(*table->table, name));
     *value = found ? oncelog_bytes{found->data(), found->size()} : oncelog_bytes{};
     return {};
   });

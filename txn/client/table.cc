@@ -6,6 +6,7 @@
 
 #include "storage/base/assert.h"
 #include "txn/client/producer_core.h"
+#include "txn/client/table_borrow.h"
 #include "txn/client/table_changelog.h"
 #include "txn/client/table_entries.h"
 #include "txn/shard/shard_calls.h"
@@ -20,6 +21,8 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
       : producer_(producer),
         store_(producer.session().store().shared_from_this()),
         log_(std::move(log)) {}
+
+  static const TableCore& of(const Table& table) { return *table.core_; }
 
   Status open() {
     ONCELOG_ASSERT(claim_ == nullptr);
@@ -188,8 +191,13 @@ Result<std::unique_ptr<Table>> Table::open(Producer& producer, const std::string
 Table::Table(std::shared_ptr<TableCore> core) : core_(std::move(core)) {}
 Table::~Table() = default;
 
-Result<std::optional<std::string_view>> Table::get(std::string_view key) const {
-  return core_->get(key);
+Result<std::optional<std::string_view>> borrow_value(const Table& table, std::string_view key) {
+  return TableCore::of(table).get(key);
+}
+
+Result<std::optional<TableValue>> Table::get(std::string_view key) const {
+  ONCELOG_TRY_ASSIGN(const TableCore::Value value, core_->get(key));
+  return value ? std::optional(TableValue(*value)) : std::nullopt;
 }
 Status Table::put(std::string_view key, std::string_view value) {
   return core_->change(key, value);

@@ -1,6 +1,12 @@
 // A table under its producer's transactions, fences and crashes, and the size of its changelog.
 #include "oncelog/table.h"
 
+#include <optional>
+#include <sstream>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
 #include "tests/txn/client/backend_fixture.h"
 #include "txn/store/store_core.h"
 
@@ -19,7 +25,7 @@ class JobTable : public BackendFixture {
     ONCELOG_TRY(producer_->begin());
     return table_->put("k", value);
   }
-  std::string_view shown() const { return table_->get("k").value().value_or("none"); }
+  std::string shown() const { return table_->get("k").value().value_or("none"); }
   ErrorCode failure() const { return table_->get("k").error().code; }
   static Error refusal(Producer& producer, const std::string& topic = "state") {
     return oncelog::Table::open(producer, topic).error();
@@ -51,6 +57,53 @@ TEST_F(JobTable, UndoesAnAbortAndRestoresACommit) {
   EXPECT_EQ(table_->get("").value(), "");
   producer_.reset();
   EXPECT_EQ(failure(), ErrorCode::kNotOpen);
+}
+
+using Got = std::remove_cvref_t<decltype(*std::declval<oncelog::Table>().get(""))>;
+
+/// Whether a program can initialise or assign a `View` from any kind of reference to a `Value`.
+template <class View, class Value>
+constexpr bool kCanView =
+    std::is_constructible_v<View, Value> || std::is_constructible_v<View, Value&> ||
+    std::is_constructible_v<View, const Value&> || std::is_assignable_v<View&, Value> ||
+    std::is_assignable_v<View&, Value&> || std::is_assignable_v<View&, const Value&>;
+
+// An lvalue is no safer than a temporary, because `Result::operator->` makes one of it.
+static_assert(kCanView<std::string_view, std::string>);
+static_assert(!kCanView<std::optional<std::string_view>, Got>);
+static_assert(!kCanView<std::optional<std::string_view>, Got::value_type>);
+static_assert(!kCanView<std::string_view, Got::value_type>);
+static_assert(!kCanView<std::string_view, decltype(std::declval<Got>().value_or("0"))>);
+static_assert(!kCanView<std::string_view, decltype(std::declval<const Got&>().value_or("0"))>);
+
+TEST_F(JobTable, AValueOutlivesChangesAnAbortAndItsTable) {
+  for (const std::string& value : {std::string("short"), std::string(100, 'x')}) {
+    start();
+    ASSERT_OK(begin_and_put(value));
+    const Got got = table_->get("k").value();
+
+    ASSERT_OK(table_->put("k", "other"));
+    ASSERT_OK(table_->erase("k"));
+    ASSERT_OK(producer_->abort());
+    table_.reset();
+
+    EXPECT_EQ(got, value);
+  }
+}
+
+TEST_F(JobTable, AValueCanBeCopiedComparedAndPrinted) {
+  ASSERT_OK(begin_and_put("12"));
+  const TableValue value = table_->get("k")->value_or("0");
+  std::string assigned;
+  assigned = table_->get("absent")->value_or(std::string_view("0"));
+  std::ostringstream printed;
+  printed << value;
+
+  EXPECT_EQ(std::stol(std::string(value)), 12);
+  EXPECT_EQ(assigned, "0");
+  EXPECT_EQ(printed.str(), value.str());
+  EXPECT_TRUE(value == "12" && std::string_view("12") == value && value < std::string("13"));
+  EXPECT_TRUE(value.size() == 2 && !value.empty());
 }
 
 TEST_F(JobTable, YieldsOnlyOnceItIsFenced) {

@@ -8,7 +8,11 @@
 // STABILITY  stable
 #pragma once
 
+#include <compare>
+#include <concepts>
+#include <cstddef>
 #include <functional>
+#include <iosfwd>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +24,33 @@
 namespace oncelog {
 
 class TableCore;
+
+/// A copy of a table's value. It converts to `std::string`, and deliberately not to
+/// `std::string_view`, which would dangle if the value were a temporary. Pass `str()` to a function
+/// that takes a view.
+class TableValue {
+ public:
+  // NOLINTBEGIN(google-explicit-constructor): for `value_or`, comparisons and assignments.
+  template <std::convertible_to<std::string_view> Text>
+  TableValue(const Text& text) : bytes_(std::string_view(text)) {}
+  operator std::string() const { return bytes_; }
+  // NOLINTEND(google-explicit-constructor)
+
+  const std::string& str() const { return bytes_; }
+  std::size_t size() const { return bytes_.size(); }
+  bool empty() const { return bytes_.empty(); }
+
+  friend bool operator==(const TableValue&, const TableValue&) = default;
+  friend std::strong_ordering operator<=>(const TableValue&, const TableValue&) = default;
+  template <class Traits>
+  friend std::basic_ostream<char, Traits>& operator<<(std::basic_ostream<char, Traits>& out,
+                                                      const TableValue& value) {
+    return out << value.bytes_;
+  }
+
+ private:
+  std::string bytes_;
+};
 
 /// A map of bytes in memory, whose changelog is a compacted topic of one partition. Its changes
 /// belong to its producer's transaction: they are visible at once, and an abort undoes them.
@@ -47,8 +78,8 @@ class Table {
   /// - kConcurrentTransactions: another producer has one in the topic. The message names it.
   /// - kAlreadyExists: the topic has a table whose producer is not fenced.
   /// - kInvalidRecord: a record has no key.
-  /// - kDamaged: the changelog has lost records or its directory. The message names the loss, and
-  ///   the ways to continue. A changelog whose records were all removed opens, with a warning.
+  /// - kDamaged: the changelog has lost records or its directory, or was emptied. The message names
+  ///   the loss, and the ways to continue.
   /// - Those of Store::open_log_with and Consumer::poll.
   static Result<std::unique_ptr<Table>> open(Producer& producer, const std::string& topic);
   explicit Table(std::shared_ptr<TableCore> core);
@@ -57,19 +88,20 @@ class Table {
   /// Uncommitted changes remain part of the producer's transaction.
   ~Table();
 
-  /// The value is valid until the next change or abort.
-  Result<std::optional<std::string_view>> get(std::string_view key) const;
+  /// Returns a copy of the value, or nothing if the key does not exist.
+  Result<std::optional<TableValue>> get(std::string_view key) const;
   /// Errors: those of Producer::send.
   Status put(std::string_view key, std::string_view value);
   /// The key need not exist. Errors: those of Producer::send.
   Status erase(std::string_view key);
   /// Visits the entries in no particular order. A key is valid until it is erased, or an abort
-  /// removes it, and a value as for `get`. `visit` may commit.
+  /// removes it, and a value until the next change or abort. `visit` may commit.
   /// Errors:
   /// - kInvalidArgument: `visit` changed the table, and returned true.
   Status for_each(const Visitor& visit) const;
 
  private:
+  friend class TableCore;
   std::shared_ptr<TableCore> core_;
 };
 
