@@ -223,7 +223,6 @@ Result<StoreOptions> store_options(const oncelog_config* config, StoreOptions op
   settings.number("index.memory.bytes", options.index_memory_bytes, 0);
   settings.number("close.maintenance.ms", options.close_maintenance_ms, 0);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
-  settings.flag("named.cleanup.only", options.named_cleanup_only);
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);
   settings.flag("set.aside.corrupt.journal", options.sets_aside_corrupt_journal);
@@ -312,7 +311,6 @@ Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config) {
   settings.number("offsets.topic.num.partitions", options.partitions, 1);
   settings.number("offset.metadata.max.bytes", options.metadata_bytes_max, 0, INT16_MAX);
   settings.number("offsets.retention.minutes", retention_minutes, 1, INT32_MAX);
-  settings.flag("keep.fingerprinted", options.keep_fingerprinted);
   settings.prefixed("topic.", options.log_config);
   ONCELOG_TRY(settings.finish("an offset store"));
   options.retention_ms = retention_minutes * kMsPerMinute;

@@ -59,11 +59,11 @@ Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
   return {};
 }
 
-/// A reset overwrites a job's offset without giving a fingerprint. Store a blank one, so that
-/// `keep_fingerprinted` still protects the offset from expiry.
-GroupOffset with_blank_fingerprint(GroupOffset offset, const OffsetStoreOptions& options) {
+/// A reset overwrites a job's offset without giving a fingerprint. Store a blank one, which still
+/// protects the offset from expiry.
+GroupOffset with_blank_fingerprint(GroupOffset offset) {
   offset.fingerprint = encode_fingerprint({});
-  if (options.keep_fingerprinted) offset.expire_ms = kNoTimestamp;  // a record cannot hold both
+  offset.expire_ms = kNoTimestamp;  // a record cannot hold both
   return offset;
 }
 
@@ -146,6 +146,8 @@ class OffsetStoreCore : public std::enable_shared_from_this<OffsetStoreCore> {
   void write(const std::string& group, Result<Prepared> prepared, Done done);
   static Status write_and_wait(const std::string& group, Result<Prepared> prepared);
 
+  /// Borrows `in_use`.
+  OffsetLog::Choose expired(const TopicInUse& in_use);
   void remove(const Logs& logs, const OffsetLog::Choose& choose, Removal::Callback done);
   Result<std::size_t> remove_and_wait(const Logs& logs, const OffsetLog::Choose& choose);
 
@@ -256,9 +258,8 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
     const std::optional<std::int32_t> of_job =
         log->note_write(group, offset, origin.partition_count,
                         is_blank ? 0 : count_partitions(offset.partition.topic));
-    OffsetLogValue value = of_job && is_blank
-                               ? value_of(with_blank_fingerprint(offset, options_), now)
-                               : value_of(offset, now);
+    OffsetLogValue value =
+        of_job && is_blank ? value_of(with_blank_fingerprint(offset), now) : value_of(offset, now);
     if (!value.fingerprint.empty()) value.origin = {origin.kind, of_job.value_or(0)};
     const std::string key = encode_offset_log_key({.group = group, .partition = offset.partition});
     const std::string bytes = encode_offset_log_value(value);
@@ -281,6 +282,16 @@ Status OffsetStoreCore::write_and_wait(const std::string& group, Result<Prepared
   LeaderLog& log = *prepared->log->log();
   return wait_for_status(log.core()->route(),
                          [&](Done done) { prepared->append(std::move(done)); });
+}
+
+OffsetLog::Choose OffsetStoreCore::expired(const TopicInUse& in_use) {
+  // A partition that the store does not list may be on another broker or on a missing disk, and a
+  // lost one may be restored.
+  const bool lists_all = !options_.replication && !store_->has_unavailable_directory();
+  const auto is_gone = [this, lists_all, lost = store_->lost_logs()](const TopicPartition& name) {
+    return lists_all && !store_->find(name).exists && std::ranges::count(lost, name) == 0;
+  };
+  return expired_offsets(in_use, is_gone, now_ms(), options_);
 }
 
 std::shared_ptr<Removal> OffsetStoreCore::start_removal(const Logs& logs,
@@ -521,13 +532,11 @@ Result<std::size_t> OffsetStore::expire(
 }
 
 Result<std::size_t> OffsetStore::expire(const TopicInUse& in_use) {
-  return core_->remove_and_wait(core_->loaded(),
-                                expired_offsets(in_use, core_->now_ms(), core_->options()));
+  return core_->remove_and_wait(core_->loaded(), core_->expired(in_use));
 }
 
 void OffsetStore::expire(const TopicInUse& in_use, std::function<void(Result<std::size_t>)> done) {
-  core_->remove(core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options()),
-                std::move(done));
+  core_->remove(core_->loaded(), core_->expired(in_use), std::move(done));
 }
 
 void OffsetStore::store_group(const GroupMetadata& group, std::function<void(Status)> done) {

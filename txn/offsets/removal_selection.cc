@@ -2,6 +2,7 @@
 #include "txn/offsets/removal_selection.h"
 
 #include <set>
+#include <utility>
 
 namespace oncelog {
 namespace {
@@ -10,10 +11,17 @@ bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms,
                 const OffsetStoreOptions& options) {
   if (entry.pending > 0 || !entry.committed) return false;
   const OffsetLogValue& value = *entry.committed;
-  if (options.keep_fingerprinted && !value.fingerprint.empty()) return false;
   if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
   // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
   return value.commit_ms <= now_ms - options.retention_ms;
+}
+
+/// A job is not a member of its group, so only its input shows that it may return. The partition
+/// count distinguishes a deleted input from one that was never in this store.
+bool is_needed_by_job(const TopicPartition& partition, const OffsetLogValue& value,
+                      const PartitionIsGone& is_gone) {
+  if (value.fingerprint.empty()) return false;
+  return partition.partition >= value.origin.partition_count || !is_gone(partition);
 }
 
 }  // namespace
@@ -45,14 +53,17 @@ OffsetLog::Choose offsets_of_topic(const std::string& topic) {
   }};
 }
 
-OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
-                                  const OffsetStoreOptions& options) {
-  const auto find = [&in_use, now_ms, &options](const OffsetTable& table) {
+OffsetLog::Choose expired_offsets(const TopicInUse& in_use, PartitionIsGone is_gone,
+                                  TimestampMs now_ms, const OffsetStoreOptions& options) {
+  const auto find = [&in_use, is_gone = std::move(is_gone), now_ms,
+                     &options](const OffsetTable& table) {
     OffsetLog::Keys keys;
     for (const auto& [group, entries] : table.groups()) {
       for (const auto& [partition, entry] : entries) {
         if (in_use && in_use(group, partition.topic)) continue;
-        if (is_expired(entry, now_ms, options)) keys.emplace_back(group, partition);
+        if (is_expired(entry, now_ms, options) &&
+            !is_needed_by_job(partition, *entry.committed, is_gone))
+          keys.emplace_back(group, partition);
       }
     }
     return keys;

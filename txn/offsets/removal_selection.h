@@ -15,13 +15,15 @@
 namespace oncelog {
 
 using TopicInUse = std::function<bool(const std::string& group, const std::string& topic)>;
+using PartitionIsGone = std::function<bool(const TopicPartition& partition)>;
 
 /// If `partitions` is empty, selects all offsets of the group.
 OffsetLog::Choose offsets_of_group(const std::string& group,
                                    const std::vector<TopicPartition>& partitions);
 OffsetLog::Choose offsets_of_topic(const std::string& topic);
-/// Skips offsets with a pending commit, and those for which `in_use`, if set, returns true.
-OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
-                                  const OffsetStoreOptions& options);
+/// Skips offsets with a pending commit, those for which `in_use`, if set, returns true, and the
+/// positions of jobs whose input was not deleted.
+OffsetLog::Choose expired_offsets(const TopicInUse& in_use, PartitionIsGone is_gone,
+                                  TimestampMs now_ms, const OffsetStoreOptions& options);
 
 }  // namespace oncelog

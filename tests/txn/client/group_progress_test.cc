@@ -278,9 +278,7 @@ TEST_F(GroupCommits, OfAJobMayExceedTheSizeLimitOfOthers) {
 }
 
 TEST_F(GroupCommits, OfOthersDoNotExpireOnceAJobHasPolled) {
-  ASSERT_OK(backend_.close());
-  backend_ =
-      Backend::open(options_on(machine_), {}, {.offsets = {.keep_fingerprinted = true}}).value();
+  ASSERT_OK(reopen());
   ASSERT_OK(
       backend_.offsets->commit("g", {{.partition = {"in", 0}, .offset = 0, .metadata = "m"}}));
   ASSERT_EQ(poll(*open_consumer()), "");
@@ -290,21 +288,39 @@ TEST_F(GroupCommits, OfOthersDoNotExpireOnceAJobHasPolled) {
   EXPECT_EQ(backend_.offsets->offsets("g").value().at(0).metadata, "m");
 }
 
-TEST_F(GroupCommits, OfTheLibraryOutlastABrokersExpiryEvenAfterAReset) {
+TEST_F(GroupCommits, OfTheLibraryOutlastTheExpiryEvenAfterAReset) {
   ASSERT_OK(consumer_->commit());
   ASSERT_OK(producer_->begin());
   ASSERT_OK(producer_->send_offsets("g", {{{"out", 0}, 1}}));
   ASSERT_OK(producer_->commit());
-  ASSERT_OK(backend_.close());
-  backend_ =
-      Backend::open(options_on(machine_), {}, {.offsets = {.keep_fingerprinted = true}}).value();
+  ASSERT_OK(reopen());
   ASSERT_OK(backend_.offsets->commit("g", {{{"in", 0}, 7}, {{"of-kafka", 0}, 7}}));
   machine_.io().clock().advance_ms(8 * kDayMs);
 
   EXPECT_EQ(backend_.offsets->expire().value(), 1U);
   EXPECT_EQ(stored(), 7);
-  ASSERT_OK(reopen());
-  EXPECT_EQ(backend_.offsets->expire().value(), 2U);
+}
+
+TEST_F(GroupCommits, OfAJobExpireOnlyOnceItsInputIsDeleted) {
+  ASSERT_OK(consumer_->commit());
+  consumer_.reset();
+  machine_.io().clock().advance_ms(8 * kDayMs);
+  ASSERT_OK(log({"in", 0})->close());
+  EXPECT_EQ(backend_.offsets->expire().value(), 0U);
+
+  ASSERT_OK(backend_.store->delete_log({"in", 0}));
+
+  EXPECT_EQ(backend_.offsets->expire().value(), 1U);
+}
+
+TEST_F(GroupCommits, OfAJobWhoseInputIsElsewhereDoNotExpire) {
+  ASSERT_OK(producer_->begin());
+  ASSERT_OK(producer_->send_offsets("g", {{{"of-a-database", 0}, 7}}));
+  ASSERT_OK(producer_->commit());
+  machine_.io().clock().advance_ms(8 * kDayMs);
+
+  EXPECT_EQ(backend_.offsets->expire().value(), 0U);
+  EXPECT_EQ(stored(), 7);
 }
 
 }  // namespace

@@ -287,7 +287,6 @@ Result<std::unique_ptr<ClusterCoordination>> open_cluster_coordination(
     Node& broker, const std::shared_ptr<Store>& store, ProducerIdBlocks& producer_ids,
     Forwarder& forwarder) {
   OffsetStoreOptions options;
-  options.keep_fingerprinted = true;
   options.partitions = broker.options().offsets_partitions;
   options.metadata_bytes_max = broker.options().offset_metadata_bytes_max;
   options.retention_ms = groups_options(broker).retention_ms;

@@ -81,7 +81,6 @@ Status LocalCoordination::open(const std::shared_ptr<Store>& store, TopicChanges
   const Topic& transactions_topic = topics.all().at(std::string(kTransactionsTopic));
 
   OffsetStoreOptions offsets;
-  offsets.keep_fingerprinted = true;
   offsets.partitions = static_cast<std::int32_t>(offsets_topic.partitions.size());
   offsets.log_config = log_config_of(offsets_topic);
   offsets.metadata_bytes_max = options.offset_metadata_bytes_max;

@@ -40,9 +40,6 @@ struct OffsetStoreOptions {
   /// Makes the store part of a replicated broker. It then serves only the partitions passed to
   /// `load`, and ignores `log_config`. `partitions` applies only until the first `load`.
   std::optional<OffsetReplication> replication = {};
-  /// Makes `expire` keep the offsets that have a fingerprint. A job on
-  /// `Producer` and `Consumer` is no member of its group, so a broker cannot see that it is in use.
-  bool keep_fingerprinted = false;
 };
 
 /// A group's position in one partition.
@@ -161,6 +158,9 @@ class OffsetStore {
   void remove_topic(const std::string& topic, std::function<void(Result<std::size_t>)> done);
   /// Deletes expired offsets and returns their number. Keeps pending offsets and the groups for
   /// which `in_use` returns true. `in_use` must not call this object.
+  ///
+  /// Also keeps a job's position, which is an offset with a fingerprint, unless its partition was
+  /// in this store and has been deleted. With `replication`, it keeps all such offsets.
   Result<std::size_t> expire(const std::function<bool(const std::string& group)>& in_use = {});
   /// The same, with a decision for each topic of a group.
   Result<std::size_t> expire(
