@@ -80,7 +80,7 @@ echo first | "$program" produce data/tiered-0 >/dev/null
 "$program" serve data --monitoring 127.0.0.1:9404 --override log.scrub.interval.ms=1000 \
   --override remote.log.storage.system.enable=true --override "remote.storage.url=file://$work/bucket" \
   --override remote.log.manager.task.interval.ms=200 --override log.retention.check.interval.ms=200 \
-  2>serve.log &
+  --override remote.storage.upload.wait.max.ms=-1 2>serve.log &
 servers+=($!)
 prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb \
   --web.listen-address=127.0.0.1:9090 2>prometheus.log &

@@ -124,6 +124,7 @@ class FlippedBits : public ::testing::Test {
   SimBroker sim_{[](BrokerOptions& options) {
                    options.data_dirs = {"/a", "/b"};
                    options.remote.store = std::make_shared<SimBucket>();
+                   options.remote.upload_wait_ms_max = -1;
                    options.remote.interval_ms = options.retention_interval_ms = 100;
                  },
                  disk_};

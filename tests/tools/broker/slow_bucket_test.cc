@@ -51,6 +51,7 @@ class SlowBucket : public ::testing::TestWithParam<Driver> {
     options.reserve_bytes = 0;
     options.retention_interval_ms = 5;
     options.remote.store = bucket_;
+    options.remote.upload_wait_ms_max = -1;
     options.remote.interval_ms = 5;
     broker_ = Broker::open(*loop_, options).value();
     if (GetParam() == Driver::kCaller) {

@@ -164,6 +164,7 @@ class TieredBroker : public ::testing::Test {
   SimBroker sim_{[this](BrokerOptions& options) {
                    options.remote.store = bucket_;
                    options.remote.interval_ms = 100;
+                   options.remote.upload_wait_ms_max = -1;
                    options.retention_interval_ms = 100;
                  },
                  disk_};

@@ -38,6 +38,7 @@ class TieredNode : public ::testing::Test {
   std::shared_ptr<Store> open_with_bucket(const std::string& data_dir) const {
     StoreOptions options{.data_dirs = {data_dir}, .background = false};
     options.remote.store = make_file_object_store(root_.path("bucket")).value();
+    options.remote.upload_wait_ms_max = -1;  // the tests choose the segments
     return Store::open(options).value();
   }
 

@@ -53,7 +53,7 @@ CostWorld::CostWorld(const SimDisk& disk) : machine_(disk.clone()) {
     ++cost_.requests;
     return BucketFault::kNone;
   });
-  machine_.options().remote.store = bucket;
+  machine_.options().remote = {.store = bucket, .upload_wait_ms_max = -1};
   machine_.on_operation([this](const SimOperation& operation) {
     using Kind = SimOperationKind;
     if (operation.kind == Kind::kRead) cost_.read_bytes += operation.bytes;

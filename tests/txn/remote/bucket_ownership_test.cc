@@ -25,7 +25,7 @@ class BeatingNode {
   BeatingNode(const std::shared_ptr<SimBucket>& bucket, std::shared_ptr<SimDisk> disk,
               std::string name)
       : machine(std::move(disk)), name_(std::move(name)) {
-    machine.options().remote.store = bucket;
+    machine.options().remote = {.store = bucket, .upload_wait_ms_max = -1};
     machine.options().reserve_bytes = 0;
     start();
   }

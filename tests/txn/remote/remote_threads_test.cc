@@ -15,7 +15,11 @@ class RemoteThreads : public ::testing::Test {
  protected:
   void open(const std::shared_ptr<ObjectStore>& bucket, std::uint32_t copier_threads = 10) {
     StoreOptions options{.data_dirs = {temp_.path("data")}, .retention_interval_ms = 1};
-    options.remote = {.store = bucket, .cache_bytes = 8000, .interval_ms = 1, .block_bytes = 300};
+    options.remote = {.store = bucket,
+                      .cache_bytes = 8000,
+                      .interval_ms = 1,
+                      .block_bytes = 300,
+                      .upload_wait_ms_max = -1};
     options.close_maintenance_ms = 20;
     options.remote.copier_threads = copier_threads;
     store_ = Store::open(options).value();
@@ -114,7 +118,7 @@ TEST_F(RemoteThreads, ReadersSeeEveryRecordWhileSegmentsMoveToADirectory) {
 
 TEST_F(RemoteThreads, RetentionGivesUpOnAHangingBucketAndBlocksNothing) {
   StoreOptions options{.data_dirs = {temp_.path("data")}};
-  options.remote = {.store = bucket_, .interval_ms = 0};
+  options.remote = {.store = bucket_, .interval_ms = 0, .upload_wait_ms_max = -1};
   store_ = Store::open(options).value();
   log_ = store_->open_log(kTieredLog.name, tiered_options()).value();
   append(2);

@@ -56,6 +56,7 @@ std::size_t count_objects(const SimBucket& bucket, const std::string& suffix) {
 TieredNode::TieredNode(const std::shared_ptr<SimBucket>& bucket, const LogOptions& options)
     : open_options_{.visibility = options.visibility} {
   machine.options().remote = {.store = bucket, .block_bytes = 100};  // one batch per block
+  machine.options().remote.upload_wait_ms_max = -1;  // the tests choose the segments
   test::use_tested_commit(machine.options());
   EXPECT_OK(machine.start({"/data"}));
   const NewLog wanted{kTieredLog.name, options, kTieredLog.topic_id, {}, /*is_new=*/true};

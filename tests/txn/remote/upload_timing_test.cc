@@ -63,8 +63,8 @@ TEST_F(UploadTiming, ACloseWithoutMaintenanceMakesNoRequest) {
   EXPECT_EQ(bucket_->request_count(), before);
 }
 
-TEST_F(UploadTiming, TheLongestWaitSpansRestartsAndIgnoresRecordTimestamps) {
-  limit_wait(3'600'000);
+TEST_F(UploadTiming, TheDefaultWaitOfAnHourSpansRestartsAndIgnoresRecordTimestamps) {
+  limit_wait(RemoteOptions().upload_wait_ms_max);
   node_.append_segments(1);
   ASSERT_OK(node_.log->sync_remote());
   node_.append("old", SimClock::kStartMs - 7'200'000);

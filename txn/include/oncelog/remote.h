@@ -36,7 +36,7 @@ struct RemoteOptions {
   std::int64_t block_bytes = 1 << 20;
   /// Limits how long records exist only on the disk: `Log::sync_remote` rolls a leader's active
   /// segment if its last upload is this old, or the bucket has no segment. -1: no limit.
-  std::int64_t upload_wait_ms_max = -1;
+  std::int64_t upload_wait_ms_max = 3'600'000;
 };
 
 /// Names a log in a bucket. Its objects are under `TOPIC-PARTITION/TOPIC_ID/`.

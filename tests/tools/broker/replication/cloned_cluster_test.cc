@@ -38,7 +38,7 @@ class ClonedCluster : public ::testing::Test {
 
   static simulation::SimClusterOptions options_with(const std::shared_ptr<SimBucket>& bucket) {
     return {.adjust = [](BrokerOptions& options) { options.retention_interval_ms = 300; },
-            .remote = {.store = bucket, .interval_ms = 200}};
+            .remote = {.store = bucket, .interval_ms = 200, .upload_wait_ms_max = -1}};
   }
   static void power_off(Cluster& cluster) {
     for (const simulation::NodeId node : cluster.nodes())

@@ -202,7 +202,7 @@ class TieredReplicas : public ::testing::Test {
           [this](const std::string& line) {
             if (line.find("event=") != std::string::npos) lines_.push_back(line);
           },
-      .remote = {.store = bucket_, .interval_ms = 200}}};
+      .remote = {.store = bucket_, .interval_ms = 200, .upload_wait_ms_max = -1}}};
 };
 
 }  // namespace oncelog::tools::broker
