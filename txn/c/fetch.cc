@@ -46,7 +46,7 @@ Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) 
                       .verify_epochs = (given.flags & ONCELOG_FETCH_VERIFY_EPOCHS) != 0};
   ONCELOG_TRY_ASSIGN(result.isolation, import_isolation(given.isolation));
   result.file_ranges_only = (given.flags & ONCELOG_FETCH_FILE_RANGES) != 0;
-  if (result.file_ranges_only && result.verify_crc) result.range_check = RangeCheck::kWhenInDoubt;
+  if (!result.verify_crc) result.range_check = RangeCheck::kNever;
   if (given.bytes_max != 0) result.bytes_max = given.bytes_max;
   return result;
 }

@@ -49,10 +49,8 @@ void produce(const LogPtr& log, LeaderEpoch epoch, oncelog::Buffer batch,
 }
 
 Result<Offset> send_batches(Log& log, Offset offset, std::int64_t wait_ms, int socket) {
-  oncelog::FetchRequest request{.offset = offset,
-                                .isolation = Isolation::kReadCommitted,
-                                .file_ranges_only = true,
-                                .range_check = oncelog::RangeCheck::kWhenInDoubt};
+  oncelog::FetchRequest request{
+      .offset = offset, .isolation = Isolation::kReadCommitted, .file_ranges_only = true};
   for (oncelog::FetchBuffer buffer;;) {
     ONCELOG_TRY_ASSIGN(const oncelog::FetchPage page, log.fetch(request, buffer));
     for (const oncelog::FileRange& range : page.file_ranges())

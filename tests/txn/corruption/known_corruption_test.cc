@@ -11,7 +11,7 @@ using ScrubOfCorruptLog = CorruptLog;
 class KnownCorruptBit : public AnyCorruptBit {};
 INSTANTIATE_TEST_SUITE_P(Bits, KnownCorruptBit, kAnyBit);
 
-FetchRequest ranges_at(Offset offset, RangeCheck check = RangeCheck::kWhenInDoubt) {
+FetchRequest ranges_at(Offset offset, RangeCheck check = FetchRequest().range_check) {
   return {.offset = offset, .file_ranges_only = true, .range_check = check};
 }
 
@@ -158,7 +158,8 @@ class BatchMovedDown : public CorruptLog, public ::testing::WithParamInterface<b
     ASSERT_OK(start());
   }
 
-  FetchRequest request_{.file_ranges_only = GetParam(), .verify_epochs = true};
+  FetchRequest request_{
+      .file_ranges_only = GetParam(), .range_check = RangeCheck::kNever, .verify_epochs = true};
 };
 INSTANTIATE_TEST_SUITE_P(FileRanges, BatchMovedDown, ::testing::Bool());
 

@@ -89,10 +89,11 @@ TEST_P(OverlappingBatches, TheFirstIsServedIfItCannotFitBeforeTheSecond) {
 }
 
 TEST_P(OverlappingBatches, TheSecondIsNotServedFromThePageCacheBeforeTheCorruptionIsKnown) {
-  ASSERT_OK(fetch({.offset = 0, .file_ranges_only = true}));
+  ASSERT_OK(fetch({.offset = 0, .file_ranges_only = true, .range_check = RangeCheck::kNever}));
   flip_cached(0, 13, {kLowOffsetBit.byte, 2});  // 13 becomes 9
 
-  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 9, .file_ranges_only = true}));
+  EXPECT_ERROR(ErrorCode::kDamaged,
+               fetch({.offset = 9, .file_ranges_only = true, .range_check = RangeCheck::kNever}));
 }
 
 }  // namespace

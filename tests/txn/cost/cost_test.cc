@@ -65,7 +65,8 @@ constexpr std::array kLogReads{
               ASSERT_OK(w.log().fetch({.offset = w.end() / 2 - 1,
                                        .bytes_max = 70'000,
                                        .isolation = Isolation::kReadCommitted,
-                                       .file_ranges_only = true},
+                                       .file_ranges_only = true,
+                                       .range_check = RangeCheck::kNever},
                                       buffer));
             }},
     CostRow{"OffsetForTimestamp",

@@ -16,7 +16,8 @@ TEST(FileRanges, OfLargeBatchesBetweenSmallOnesReadLittleButTheHeaders) {
     ASSERT_OK(log->append(Buffer::copy_of(stored_batch(0, i % 2 == 0 ? 100'000 : 10))));
   ASSERT_OK(log->flush());
   FetchBuffer buffer;
-  const FetchRequest all{.bytes_max = 4 << 20, .file_ranges_only = true};
+  const FetchRequest all{
+      .bytes_max = 4 << 20, .file_ranges_only = true, .range_check = RangeCheck::kNever};
 
   const IoCost cost = world.measure(
       [&](CostWorld&) { EXPECT_EQ(log->fetch(all, buffer).value().next_offset, 40); });

@@ -54,7 +54,8 @@ TEST_F(Inspect, ReadsUpToTheBoundOfEachIsolationLevel) {
 
   EXPECT_EQ(*visible(log, {0, Isolation::kReadCommitted}), (Offsets{0, 1, 4}));
   EXPECT_EQ(*visible(log, {2, Isolation::kReadCommitted}), (Offsets{4}));
-  EXPECT_EQ(*visible(log, {}), (Offsets{0, 1, 2, 4, 5}));
+  EXPECT_EQ(*visible(log, {}), (Offsets{0, 1, 4}));
+  EXPECT_EQ(*visible(log, {0, Isolation::kReadUncommitted}), (Offsets{0, 1, 2, 4, 5}));
   EXPECT_EQ(*visible(log, {4, Isolation::kLogEnd}), (Offsets{4, 5, 6}));
   EXPECT_EQ(*log.read({3}, [](const RecordView&) { return false; }), 5);
 }
@@ -138,7 +139,8 @@ TEST_F(Inspect, ReadsSingleIndexAndSnapshotFiles) {
 TEST_F(Inspect, CopiesAPartitionButNeverOverwritesOne) {
   const PartitionCopy copy = copy_partition_directory(sim_.io(), kPath, "backup").value();
 
-  EXPECT_EQ(*visible(*PartitionInspector::open(files(), copy.path), {}), *visible(inspect(), {}));
+  const RecordReadOptions all{.isolation = Isolation::kReadUncommitted};
+  EXPECT_EQ(*visible(*PartitionInspector::open(files(), copy.path), all), *visible(inspect(), all));
   EXPECT_EQ(error_code_in(copy_partition_directory(sim_.io(), kPath, "backup")),
             ErrorCode::kAlreadyExists);
 }

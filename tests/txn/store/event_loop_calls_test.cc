@@ -46,7 +46,7 @@ TEST_F(LoopCalls, AFetchReadsNoUncachedFileOnItsCaller) {
   ASSERT_OK(log_->roll());
   must_append(*log_, make_batch({}));
   for (const bool as_ranges : {false, true}) {
-    const FetchRequest request{.file_ranges_only = as_ranges};
+    const FetchRequest request{.file_ranges_only = as_ranges, .range_check = RangeCheck::kNever};
     machine_.io().drop_caches();
     const std::uint64_t before = machine_.io().cold_reads();
     FetchBuffer buffer;

@@ -64,11 +64,11 @@ TEST_P(ReadOnlyStoreTest, RefreshShowsATransactionOnceItCommits) {
   const auto log = open().value()->open_log(kRead).value();
   EXPECT_EQ(log->state().value().open_txns.size(), 1U);
   must_append(*log_, make_marker(7, 0, ControlType::kCommit), as_coordinator());
-  EXPECT_EQ(offsets_in(*log, {.isolation = Isolation::kReadCommitted}), Offsets{});
+  EXPECT_EQ(offsets_in(*log), Offsets{});
 
   ASSERT_OK(log->refresh());
 
-  EXPECT_EQ(offsets_in(*log, {.isolation = Isolation::kReadCommitted}), Offsets{0});
+  EXPECT_EQ(offsets_in(*log), Offsets{0});
 }
 
 TEST_P(ReadOnlyStoreTest, FollowsRetentionAndAMove) {

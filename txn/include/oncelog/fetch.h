@@ -38,7 +38,7 @@ struct FetchRequest {
   /// Return file ranges for sendfile; ignores `verify_crc`. A page below `Log::intact_start`
   /// can have `batches` instead.
   bool file_ranges_only = false;
-  RangeCheck range_check = RangeCheck::kNever;
+  RangeCheck range_check = RangeCheck::kWhenInDoubt;  ///< only with `file_ranges_only`
   /// Treat a batch as corrupt if its leader epoch, which no CRC covers, contradicts the log's epoch
   /// history. Followers derive their own history from it. The first such fetch that meets an offset
   /// gap in a sealed segment also verifies that whole segment, which `try_fetch` cannot do.

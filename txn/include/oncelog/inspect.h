@@ -55,7 +55,7 @@ struct PartitionLayout {
 
 struct RecordReadOptions {
   std::optional<Offset> from = {};  ///< default: the log start offset
-  Isolation isolation = Isolation::kReadUncommitted;
+  Isolation isolation = Isolation::kReadCommitted;
 };
 
 /// The default options, changed by the settings stored in a partition directory. Returns nothing if

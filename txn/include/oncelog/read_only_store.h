@@ -2,9 +2,9 @@
 //
 //   auto store = oncelog::ReadOnlyStore::open({.data_dirs = {"data"}});
 //   auto log = (*store)->open_log({.topic = "orders", .partition = 0});
-//   auto next = (*log)->read({.isolation = oncelog::Isolation::kReadCommitted}, print);
+//   auto next = (*log)->read({}, print);
 //   (*log)->refresh();
-//   next = (*log)->read({.from = *next, .isolation = oncelog::Isolation::kReadCommitted}, print);
+//   next = (*log)->read({.from = *next}, print);
 //
 // STABILITY  stable
 #pragma once

@@ -233,6 +233,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
   if (request.offset < offsets.local_start.offset ||
       request.offset > std::max(offsets.written_end, visible_end))
     return out_of_range(offsets, request.offset, directory());
+  if (!request.file_ranges_only) request.range_check = RangeCheck::kNever;
   const bool stops = request.stop_at_file_end && request.offset < offsets.file_end;
   const Offset limit = std::min({visible_end, attempt.end, stops ? offsets.file_end : kUnlimited});
   FetchPageBuilder builder(buffer, request, attempt.access);
