@@ -27,6 +27,7 @@ class BatchPipeline {
   bool empty() const { return entries_.empty(); }
   /// Of the batches since the last `take_all`, without the logs' copies.
   std::size_t memory_bytes() const { return memory_bytes_; }
+  std::size_t record_count() const { return record_count_; }
   bool has_failed() const { return *has_failed_; }
   /// Waits for the batches, and returns them in order. Inside a callback of the store, it cannot
   /// wait, and returns the unfinished ones as not stored.
@@ -42,6 +43,7 @@ class BatchPipeline {
 
   std::vector<Entry> entries_;
   std::size_t memory_bytes_ = 0;
+  std::size_t record_count_ = 0;
   std::shared_ptr<std::atomic<bool>> has_failed_ = std::make_shared<std::atomic<bool>>(false);
 };
 

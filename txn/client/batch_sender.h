@@ -27,6 +27,7 @@ class BatchSender {
   /// Takes the batch and starts to append it, unless that needs `deliver`.
   bool submit(PendingBatch& batch);
   bool has_submitted() const { return !pipeline_.empty(); }
+  std::size_t submitted_records() const { return pipeline_.record_count(); }
   /// Whether it is time to `deliver` the submitted batches: they fill the memory, one has failed,
   /// or a callback has waited for `linger_ms`.
   bool is_due(std::int64_t now_ns) const;

@@ -29,8 +29,10 @@ ConsumerCore::ConsumerCore(Backend backend, ConsumerOptions options)
     : backend_(std::move(backend)),
       options_(std::move(options)),
       active_(std::make_shared<ActivePartitions>(options_.isolation)) {
-  if (!options_.group.empty())
-    progress_ = std::make_shared<GroupProgress>(backend_.offsets, options_.group, store().clock());
+  if (options_.group.empty()) return;
+  progress_ = std::make_shared<GroupProgress>(backend_.offsets, options_.group, store().clock());
+  sent_ = std::make_shared<SentInput>(progress_, [active = active_] { active->signal(); });
+  progress_->set_input(sent_);
 }
 
 ConsumerCore::~ConsumerCore() {
@@ -139,6 +141,7 @@ Status ConsumerCore::collect() {
 
 Status ConsumerCore::prepare_to_read() {
   ONCELOG_TRY(apply_outcome());
+  if (sent_ != nullptr) ONCELOG_TRY(sent_->check());
   if (!has_aborted_records_) return {};
   discard_records();
   // Allows the commit, also if an asynchronous poll ends after `prefetch`.
@@ -176,7 +179,9 @@ void ConsumerCore::publish_visited() {
 void ConsumerCore::on_moved(std::size_t index) {
   active_->activate(index);
   partitions_[index]->publish();
-  if (progress_ != nullptr) progress_->set_start(index, partitions_[index]->published().next);
+  if (progress_ == nullptr) return;
+  progress_->set_start(index, partitions_[index]->published().next);
+  sent_->on_moved(partitions_[index]->name());
 }
 
 void ConsumerCore::on_sought(std::size_t index) {
@@ -245,7 +250,7 @@ Result<bool> ConsumerCore::prefetch() {
 void ConsumerCore::when(Done ready) {
   begin_reading(false);
   active_->watch_all(partitions_);
-  if (has_prefetched_) active_->signal();
+  if (has_prefetched_ || (sent_ != nullptr && sent_->has_aborted())) active_->signal();
   active_->when(make_reply(store().shard(), std::move(ready)));
 }
 

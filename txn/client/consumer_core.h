@@ -16,6 +16,7 @@
 #include "txn/client/active_partitions.h"
 #include "txn/client/group_progress.h"
 #include "txn/client/record_collector.h"
+#include "txn/client/sent_input.h"
 #include "txn/client/subscription.h"
 #include "txn/client/transaction_input.h"
 #include "txn/store/store_core.h"
@@ -85,6 +86,7 @@ class ConsumerCore {
   std::map<TopicPartition, std::size_t> by_name_;
   const std::shared_ptr<ActivePartitions> active_;
   std::shared_ptr<GroupProgress> progress_;     // null without a group
+  std::shared_ptr<SentInput> sent_;             // likewise
   std::unique_ptr<Subscription> subscription_;  // null with explicit partitions
   std::uint64_t known_openings_ = 0;            // of `subscription_`
   RecordCollector collector_{partitions_, *active_, options_};

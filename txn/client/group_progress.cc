@@ -84,6 +84,14 @@ Result<GroupProgress::Offsets> GroupProgress::load() const {
   return stored_offsets(*offsets_, group_);
 }
 
+GroupProgress::Reading GroupProgress::reading_of(const TopicPartition& name) {
+  const MutexLock lock(mutex_);
+  const auto found = by_name_.find(name);
+  if (found == by_name_.end()) return {};
+  const Partition& partition = partitions_[found->second];
+  return {partition.start.offset, partition.position.returned_end, partition.position.next.offset};
+}
+
 Status GroupProgress::check_stable(const Offsets& offsets, const TopicPartition& name) const {
   const auto found = offsets.find(name);
   if (found == offsets.end() || !found->second.pending) return {};

@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/io.h"
@@ -46,6 +47,12 @@ class GroupProgress {
     std::optional<GroupOffset> offset;  ///< empty: to its start
     bool is_from_another = false;       ///< it is another's commit, which the consumer had not used
   };
+  /// What the consumer has read of a partition since it last sought or resumed.
+  struct Reading {
+    Offset start = kNoOffset;
+    Offset returned_end = kNoOffset;
+    Offset next = kNoOffset;
+  };
   using Offsets = std::map<TopicPartition, StoredOffset>;
 
   /// `clock` is that of the store behind `offsets`.
@@ -55,6 +62,12 @@ class GroupProgress {
   ~GroupProgress();
 
   const std::string& group() const { return group_; }
+  /// Lets producers find `input` by the consumer's partitions. Call it before `add`.
+  void set_input(std::weak_ptr<SentInput> input) { watcher_.input = std::move(input); }
+  /// Reads the group's offsets, without adopting them.
+  Result<Offsets> load() const;
+  /// All offsets are -1 if the consumer does not have the partition.
+  Reading reading_of(const TopicPartition& name) ONCELOG_EXCLUDES(mutex_);
   /// Returns the group's offsets. Call `set_start` for each new partition next. This and `reload`
   /// change nothing if they fail, as with kUnstableOffsetCommit.
   Result<Offsets> add(const std::vector<TopicPartition>& partitions) ONCELOG_EXCLUDES(mutex_);
@@ -123,7 +136,6 @@ class GroupProgress {
   };
   using Indexes = std::set<std::size_t>;
 
-  Result<Offsets> load() const;
   Status check_stable(const Offsets& offsets, const TopicPartition& name) const;
   void adopt(std::size_t index, const Offsets& offsets) ONCELOG_REQUIRES(mutex_);
   void classify(std::size_t index) ONCELOG_REQUIRES(mutex_);

@@ -187,12 +187,22 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
     return partition.error();
   }
   accumulator_.add(**partition, record, std::move(done), store().clock());
-  if (Shard::in_callback()) return {};  // the next call outside a callback sends it
-  ONCELOG_TRY(send_due(**partition));
+  Status sent = send_added(**partition);
+  count_unsent();
+  return sent;
+}
+
+Status ProducerCore::send_added(Partition& partition) {
+  if (Shard::in_callback()) return {};  // the next call outside a callback sends the record
+  ONCELOG_TRY(send_due(partition));
   if (writes_.retained_bytes() < kRetainedBytesMax) return failure_;
   ONCELOG_TRY(send_batches({}));
   failure_ = sync();
   return failure_;
+}
+
+void ProducerCore::count_unsent() {
+  unsent_.set_count(accumulator_.record_count() + sender_.submitted_records());
 }
 
 Status ProducerCore::send_to(std::string_view topic, const RecordInput& record,
@@ -252,6 +262,7 @@ void ProducerCore::deliver(std::vector<PendingBatch> batches) {
   if (sender_.has_submitted())
     std::ranges::move(accumulator_.close(accumulator_.open()), std::back_inserter(batches));
   const std::exception_ptr interrupted = sender_.deliver(batches);
+  count_unsent();
   // Hold the unreported error outside `send_error_` while the callbacks run. Otherwise a producer
   // call from a callback would return it, instead of this call.
   Status unreported = std::exchange(send_error_, {});
@@ -330,7 +341,7 @@ Status ProducerCore::send_offsets(const std::string& group,
                       "the consumer's positions would overwrite these offsets of group \"" + group +
                           "\"; use begin instead of begin_with");
   }
-  std::vector<GroupOffset> marked = offsets;  // see OffsetStoreOptions::keep_fingerprinted
+  std::vector<GroupOffset> marked = offsets;  // a fingerprint protects an offset from expiry
   for (GroupOffset& offset : marked) {
     if (offset.fingerprint.empty()) offset.fingerprint = encode_fingerprint({});
   }
@@ -338,7 +349,13 @@ Status ProducerCore::send_offsets(const std::string& group,
   const CommitWatchers::Announcement announcement =
       offset_store.ok() ? commit_watchers(**offset_store).announce(group, marked, writer_)
                         : nullptr;
-  return write_offsets(group, marked);
+  Status written = write_offsets(group, marked);
+  const Result<OffsetStore*> current = session_.offsets();  // a retry may have replaced it
+  if (!in_transaction_ || !current.ok()) return written;
+  // After the write, because a consumer treats sent offsets that are not pending as aborted.
+  sent_inputs_.add(commit_watchers(**current), group, marked);
+  if (!written.ok()) sent_inputs_.end(false);
+  return written;
 }
 
 Status ProducerCore::write_offsets(const std::string& group,
@@ -449,6 +466,12 @@ void ProducerCore::continue_after(const SmallTransaction& transaction,
 }
 
 Status ProducerCore::commit() {
+  Status committed = try_commit();
+  if (!committed.ok()) sent_inputs_.end(false);
+  return committed;
+}
+
+Status ProducerCore::try_commit() {
   const ClaimScope scope(input_);
   if (is_small_and_unsent()) {
     std::vector<PendingBatch> batches;
@@ -474,8 +497,10 @@ Status ProducerCore::abort() {
   if (!in_transaction_) return no_transaction();
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
   if (input_ != nullptr) input_->seal();  // no polls while the abort fails
+  sent_inputs_.end(false);
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   const std::vector<PendingBatch> discarded = discard_batches(aborted);
+  count_unsent();
   // If the abort fails, the transaction must not be committed without the discarded records. If
   // there were none, leave `failure_` clear, so that a commit whose outcome is unknown can still be
   // repeated.
@@ -504,14 +529,17 @@ void ProducerCore::abandon() {
     failure_ =
         make_error(ErrorCode::kNotOpen, "the producer was destroyed before it sent the record");
     std::vector<PendingBatch> batches;
-    // A transaction can no longer commit, so its batches need no retries.
-    if (!session_.is_transactional() && !Shard::in_callback())
+    // A transaction can no longer commit, so its batches need not be sent.
+    if (!session_.is_transactional() && !Shard::in_callback()) {
+      batches = accumulator_.close(accumulator_.open());
       static_cast<void>(sender_.deliver(batches));
+    }
     std::ranges::move(discard_batches(failure_.error()), std::back_inserter(batches));
     unsent_.on_destroyed(batches);
     static_cast<void>(run_callbacks(batches));
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
+  sent_inputs_.end(false);
   for (const std::shared_ptr<TableClaim>& table : tables_)
     table->on_producer_destroyed();
 }
@@ -579,8 +607,10 @@ void ProducerCore::on_ended(bool commit) {
   if (commit && prepared_) committed_ = *prepared_;
   prepared_.reset();
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(commit);
+  sent_inputs_.end(commit);
   has_input_positions_ = false;
   accumulator_.clear();
+  count_unsent();
   writes_.clear();
   may_be_decided_ = is_commit_in_doubt_ = is_abort_in_doubt_ = false;
   in_transaction_ = false;

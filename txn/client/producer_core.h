@@ -23,6 +23,7 @@
 #include "txn/client/partitioner.h"
 #include "txn/client/producer_session.h"
 #include "txn/client/record_accumulator.h"
+#include "txn/client/sent_input.h"
 #include "txn/client/table_claim.h"
 #include "txn/client/transaction_input.h"
 #include "txn/client/transaction_writes.h"
@@ -72,6 +73,8 @@ class ProducerCore {
   Status check_transaction() const;
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<Partition*> make_room(const TopicPartition& name, const RecordInput& record);
+  Status send_added(Partition& partition);
+  void count_unsent();
   Status take_error();
   Status send_batches(const std::vector<Partition*>& partitions);
   Status send_due(Partition& last);
@@ -88,6 +91,7 @@ class ProducerCore {
   void continue_after(const SmallTransaction& transaction, std::vector<PendingBatch>& batches,
                       const std::optional<OffsetsAppend>& offsets);
   Result<bool> commit_unsynced();
+  Status try_commit();
   Status try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   Status end(bool commit);
   void on_ended(bool commit);
@@ -98,8 +102,9 @@ class ProducerCore {
   RecordAccumulator accumulator_{session_.options()};
   TransactionWrites writes_{session_};
   BatchSender sender_{session_, writes_};
-  UnsentRecords unsent_{session_, accumulator_};
+  UnsentRecords unsent_{session_};
   std::shared_ptr<TransactionInput> input_;  // after `begin_with`
+  SentInputs sent_inputs_{writer_};          // after `send_offsets`
   bool has_input_positions_ = false;         // they are written to the transaction
   bool is_reporting_ = false;                // `deliver` is running callbacks
   bool in_transaction_ = false;

@@ -62,7 +62,7 @@ void RecordAccumulator::add(Partition& partition, const RecordInput& record, Del
   }
   partition.open_batch->add(stamped);
   partition.callbacks.push_back(std::move(done));
-  record_count_.store(record_count() + 1, std::memory_order_relaxed);
+  ++record_count_;
   if (!was_full && is_full(partition)) ++full_batches_;
 }
 

@@ -1,7 +1,6 @@
 // Collects a producer's records in one open batch per partition, and assigns their sequences.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -42,8 +41,8 @@ class RecordAccumulator {
 
   /// The partitions with an open batch, oldest first.
   const std::vector<Partition*>& open() const { return open_; }
-  /// Of the open batches. Any thread.
-  std::size_t record_count() const { return record_count_.load(std::memory_order_relaxed); }
+  /// Of the open batches.
+  std::size_t record_count() const { return record_count_; }
   /// The size of the open batches before compression.
   std::size_t open_bytes() const;
   bool has_callbacks() const;
@@ -69,7 +68,7 @@ class RecordAccumulator {
   std::size_t forget_at_ = 0;
   std::vector<Partition*> open_;
   std::size_t full_batches_ = 0;
-  std::atomic<std::size_t> record_count_{0};
+  std::size_t record_count_ = 0;
 };
 
 }  // namespace oncelog

@@ -1,43 +1,51 @@
-// The warning about a producer's dropped records.
+// The reports about a producer's dropped records.
 #include "txn/client/unsent_records.h"
+
+#include <string>
+#include <utility>
 
 namespace oncelog {
 
-UnsentRecords::UnsentRecords(const ProducerSession& session, const RecordAccumulator& accumulator)
-    : session_(session), accumulator_(accumulator) {
+UnsentRecords::UnsentRecords(const ProducerSession& session) : session_(session) {
   // With `reopen`, the records can still go to the next store.
   if (!session.options().reopen) registration_.emplace(session.store().clients(), *this);
 }
 
-void UnsentRecords::on_closing() {
-  reported_ = accumulator_.record_count();
-  if (reported_ > 0) warn(reported_, "the store was closed", true);
+/// The closing thread cannot flush, because another one may be using the producer.
+Status UnsentRecords::on_closing() {
+  reported_ = count_.load(std::memory_order_relaxed);
+  if (reported_ == 0) return {};
+  Error error = describe(reported_, make_error(ErrorCode::kNotOpen, "the store was closed"));
+  session_.store().events().emit(StoreEvent::Kind::kWarning, {}, error.message);
+  return session_.is_transactional() ? Status() : Status(std::move(error));
 }
 
 void UnsentRecords::on_destroyed(const std::vector<PendingBatch>& batches) {
+  set_count(0);
   std::size_t records = 0;
-  std::string cause;
+  const Error* cause = nullptr;
   for (const PendingBatch& batch : batches) {
     if (!batch.outcome || batch.outcome->ok()) continue;
-    if (records == 0) cause = to_string(batch.outcome->error());
+    if (cause == nullptr) cause = &batch.outcome->error();
     records += batch.callbacks.size();
   }
-  if (records > reported_)
-    warn(records - reported_, cause, !session_.store().clients().is_closing());
+  if (cause == nullptr || records <= reported_) return;
+  const Error error = describe(records - reported_, *cause);
+  StoreCore& store = session_.store();
+  if (!session_.is_transactional()) store.clients().on_dropped(error);
+  if (!store.clients().is_closing()) {
+    store.events().emit(StoreEvent::Kind::kWarning, {}, to_string(error));
+  } else if (store.shard().io().has_threads()) {  // a simulation destroys producers at each crash
+    print_problem({StoreEvent::Kind::kWarning, {}, to_string(error), store.clock().wall_ms()});
+  }
 }
 
-void UnsentRecords::warn(std::size_t records, const std::string& cause,
-                         bool delivers_events) const {
-  StoreCore& store = session_.store();
-  const std::string message =
+Error UnsentRecords::describe(std::size_t records, Error cause) const {
+  cause.message =
       "a producer dropped " + std::to_string(records) +
-      (records == 1 ? " unsent record: " : " unsent records: ") + cause +
+      (records == 1 ? " unsent record: " : " unsent records: ") + cause.message +
       (session_.is_transactional() ? "; call commit or abort first" : "; call flush first");
-  if (delivers_events) store.events().emit(StoreEvent::Kind::kWarning, {}, message);
-  if (delivers_events && store.events().has_listener()) return;
-  // The simulator destroys producers at each crash.
-  if (store.shard().io().has_threads())
-    print_problem({StoreEvent::Kind::kWarning, {}, message, store.clock().wall_ms()});
+  return cause;
 }
 
 }  // namespace oncelog

@@ -1,5 +1,5 @@
-// Warns when a producer's records are dropped: at the close of its store, or else in its
-// destructor.
+// Reports the records that a producer has accepted and cannot store: at the close of its store, or
+// else in its destructor. Each report is a warning. Outside a transaction, it also fails the close.
 //
 // THREADS  the producer's, and the one that closes the store.
 #pragma once
@@ -7,29 +7,29 @@
 #include <atomic>
 #include <cstddef>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "txn/client/pending_batch.h"
 #include "txn/client/producer_session.h"
-#include "txn/client/record_accumulator.h"
 
 namespace oncelog {
 
 class UnsentRecords final : public StoreClients::Client {
  public:
-  /// Borrows both arguments.
-  UnsentRecords(const ProducerSession& session, const RecordAccumulator& accumulator);
+  /// Borrows `session`.
+  explicit UnsentRecords(const ProducerSession& session);
 
-  void on_closing() override;
+  /// The records whose `send` has returned, and whose outcome no call has reported.
+  void set_count(std::size_t records) { count_.store(records, std::memory_order_relaxed); }
+  Status on_closing() override;
   /// `batches` are all that the producer had left, with their outcomes.
   void on_destroyed(const std::vector<PendingBatch>& batches);
 
  private:
-  void warn(std::size_t records, const std::string& cause, bool delivers_events) const;
+  Error describe(std::size_t records, Error cause) const;
 
   const ProducerSession& session_;
-  const RecordAccumulator& accumulator_;
+  std::atomic<std::size_t> count_{0};
   std::atomic<std::size_t> reported_{0};
   std::optional<StoreClients::Registration> registration_;
 };

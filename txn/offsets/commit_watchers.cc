@@ -2,6 +2,7 @@
 #include "txn/offsets/commit_watchers.h"
 
 #include <atomic>
+#include <cstddef>
 #include <utility>
 
 namespace oncelog {
@@ -57,7 +58,7 @@ void CommitWatchers::watch(const std::string& group, Watcher& watcher,
   for (const TopicPartition& partition : partitions) {
     if (!watcher.partitions.insert(partition).second) continue;
     Watched& watched = found.partitions[partition];
-    ++watched.watchers;
+    watched.watchers.insert(&watcher);
     watched.unaware.insert(&watcher);
   }
 }
@@ -70,7 +71,8 @@ void CommitWatchers::unwatch(const std::string& group, Watcher& watcher) {
   for (const TopicPartition& partition : watcher.partitions) {
     Watched& watched = found->second.partitions.at(partition);
     watched.unaware.erase(&watcher);
-    if (--watched.watchers == 0) found->second.partitions.erase(partition);
+    watched.watchers.erase(&watcher);
+    if (watched.watchers.empty()) found->second.partitions.erase(partition);
   }
   erase_if_unused(found);
 }
@@ -91,6 +93,19 @@ CommitWatchers::Notices CommitWatchers::take_notices(const std::string& group, W
   }
   watcher.seen = found.notifications;
   return notices;
+}
+
+std::vector<std::weak_ptr<SentInput>> CommitWatchers::inputs_of(const std::string& group,
+                                                                const TopicPartition& partition) {
+  const MutexLock lock(mutex_);
+  std::vector<std::weak_ptr<SentInput>> inputs;
+  const auto found = groups_.find(group);
+  if (found == groups_.end()) return inputs;
+  const auto watched = found->second.partitions.find(partition);
+  if (watched == found->second.partitions.end()) return inputs;
+  for (const Watcher* const watcher : watched->second.watchers)
+    inputs.push_back(watcher->input);
+  return inputs;
 }
 
 CommitWatchers::Announcement CommitWatchers::announce(const std::string& group,

@@ -4,7 +4,6 @@
 // THREADS  any.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -19,6 +18,8 @@
 #include "storage/base/thread_annotations.h"
 
 namespace oncelog {
+
+class SentInput;
 
 class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
  public:
@@ -41,6 +42,7 @@ class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
     std::set<TopicPartition> partitions;
     std::set<TopicPartition> written;  ///< by others, after the notification `seen`
     std::uint64_t seen = 0;
+    std::weak_ptr<SentInput> input;  ///< its owner sets it before `watch`
   };
   /// Hold it from before a commit's append until `OffsetStore::offsets` shows the outcome.
   using Announcement = std::shared_ptr<const void>;
@@ -50,6 +52,10 @@ class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
              const std::vector<TopicPartition>& partitions) ONCELOG_EXCLUDES(mutex_);
   void unwatch(const std::string& group, Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
   Notices take_notices(const std::string& group, Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
+  /// Of the group's consumers that have the partition.
+  std::vector<std::weak_ptr<SentInput>> inputs_of(const std::string& group,
+                                                  const TopicPartition& partition)
+      ONCELOG_EXCLUDES(mutex_);
 
   /// A watcher gets no notice of its own writes.
   Announcement announce(const std::string& group, const std::vector<GroupOffset>& offsets,
@@ -67,7 +73,7 @@ class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
     bool names_writer = true;
   };
   struct Watched {
-    std::size_t watchers = 0;
+    std::set<Watcher*> watchers;
     /// Those that lack a notice. A commit visits only them, so its cost does not grow with the
     /// group.
     std::set<Watcher*> unaware;

@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/result.h"
 #include "oncelog/types.h"
 
 #include "storage/base/thread_annotations.h"
@@ -39,8 +40,8 @@ class StoreClients {
    public:
     virtual ~Client() = default;
     virtual void on_log_opened(const TopicPartition&) {}
-    /// The store still delivers events.
-    virtual void on_closing() {}
+    /// The store still delivers events. An error becomes the result of the close.
+    virtual Status on_closing() { return {}; }
   };
 
   /// Notifies `client` while it exists. Declare it as the client's last member.
@@ -70,8 +71,20 @@ class StoreClients {
   void on_closing() ONCELOG_EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
     is_closing_ = true;
-    for (Client* const client : all_)
-      client->on_closing();
+    for (Client* const client : all_) {
+      Status closing = client->on_closing();
+      if (dropped_.ok()) dropped_ = std::move(closing);
+    }
+  }
+  /// A destructor has dropped records, and cannot return the error itself.
+  void on_dropped(Error error) ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    if (dropped_.ok()) dropped_ = std::move(error);
+  }
+  /// The result of the store's close: its own error, or else the first one about dropped records.
+  Status close_status(Status closed) ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return closed.ok() ? dropped_ : closed;
   }
   bool is_closing() ONCELOG_EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
@@ -101,6 +114,7 @@ class StoreClients {
   std::map<TopicPartition, ProtectedRecord> protected_records_ ONCELOG_GUARDED_BY(mutex_);
   std::list<Client*> all_ ONCELOG_GUARDED_BY(mutex_);
   bool is_closing_ ONCELOG_GUARDED_BY(mutex_) = false;
+  Status dropped_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog

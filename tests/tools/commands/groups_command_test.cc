@@ -119,9 +119,7 @@ TEST_F(GroupsCommand, AConsumerResumesAtEachKindOfTarget) {
     open();
     // It is what keeps `serve` from expiring the offset.
     EXPECT_NE(backend_.offsets->offsets("billing").value().at(0).fingerprint, "");
-    const auto consumer =
-        Consumer::open(backend_, {orders_}, {.group = "billing", .fail_on_data_loss = true})
-            .value();
+    const auto consumer = Consumer::open(backend_, {orders_}, {.group = "billing"}).value();
     EXPECT_EQ(std::ssize(consumer->poll(0).value()), 10 - offset) << flag;
   }
 }

@@ -69,7 +69,7 @@ TEST_F(CClients, AConsumerCommitsOneRecordOfALimitedPollAndRewindsToIt) {
 
 TEST_F(CClients, TheNextProducerCompletesAPreparedTransaction) {
   open_producer();
-  open_consumer({{"fail.on.data.loss", "true"}});
+  open_consumer();
   const auto replace_producer = [&] {
     oncelog_producer_free(producer_);
     const Settings settings{{"transactional.id", "p"},
@@ -105,6 +105,18 @@ TEST_F(CClients, TheCallbackOfARecordRunsOnceHoweverItFails) {
   EXPECT_EQ(done_.codes, (Codes{ONCELOG_ERR_INVALID_ARGUMENT, ONCELOG_ERR_INVALID_TXN_STATE,
                                 ONCELOG_ERR_INVALID_TXN_STATE, ONCELOG_ERR_NOT_OPEN}));
   EXPECT_EQ(done_.values, (Offsets{-1, -1, -1, -1}));
+}
+
+TEST_F(CClients, FreeingAProducerWithoutATransactionalIdFlushes) {
+  open_producer();
+  oncelog_producer_free(producer_);
+  const Settings settings{{"linger.ms", "2000000000"}};
+  ONCELOG_EXPECT_OK(oncelog_producer_open(coordinator_, nullptr, config(settings), &producer_));
+  EXPECT_EQ(send(), ONCELOG_OK);
+
+  oncelog_producer_free(std::exchange(producer_, nullptr));
+
+  EXPECT_EQ(done_.values, Offsets{0});
 }
 
 TEST_F(CClients, APollWithoutALimitEndsWithARecordOrAWakeUp) {

@@ -14,7 +14,7 @@ class CConsumerAsync : public CApi {
   void SetUp() override {
     CApi::SetUp();
     open_producer();
-    open_consumer({{"group.id", "g"}, {"fail.on.data.loss", "true"}});
+    open_consumer({{"group.id", "g"}});
   }
 
   bool prefetch() {

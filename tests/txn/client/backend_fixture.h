@@ -48,8 +48,11 @@ class BackendFixture : public ::testing::Test {
   std::unique_ptr<Producer> open_producer(const std::string& id = "p") const {
     return Producer::open(backend_, {.transactional_id = id, .delivery_timeout_ms = 0}).value();
   }
+  /// It stores no start, so the group is new until a test commits.
   std::unique_ptr<Consumer> open_consumer() const {
-    return Consumer::open(backend_, {{"in", 0}}, {.group = "g", .records_max = 1}).value();
+    return Consumer::open(backend_, {{"in", 0}},
+                          {.group = "g", .fail_on_data_loss = false, .records_max = 1})
+        .value();
   }
   std::shared_ptr<Log> log(const TopicPartition& name) const {
     return backend_.store->find_log(name).value();

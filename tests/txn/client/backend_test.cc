@@ -148,7 +148,7 @@ TEST_F(OpenedBackend, NamesTheFullDiskOnWhichATransactionTimedOut) {
       << to_string(flushed.error());
 }
 
-TEST_F(OpenedBackend, ReportsDiscardedRecordsAsAnAssembledOneDoes) {
+TEST_F(OpenedBackend, ReportsItsLastRecordsAsAnAssembledOneDoes) {
   bool was_called = false;
   producer_ = Producer::open({backend_.store, backend_.coordinator}, {.linger_ms = 100}).value();
   ASSERT_OK(producer_->send({"out", 0}, {}, [&](const Result<Offset>&) { was_called = true; }));

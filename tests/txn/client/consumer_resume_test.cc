@@ -39,7 +39,7 @@ class ConsumerResume : public ::testing::Test {
                                     .config = {{"cleanup.policy", "compact,delete"}}})
                .value();
   }
-  void open_consumer(ConsumerOptions options = {.fail_on_data_loss = true}) {
+  void open_consumer(ConsumerOptions options = {}) {
     options.group = "g";
     consumer_ = Consumer::open(backend_, {kA}, options).value();
   }
@@ -179,14 +179,14 @@ TEST_F(ConsumerResume, UsesItsResetPolicyIfItIsNotToFail) {
   recreate_log();
   append(3, "new");
 
-  open_consumer({});
+  open_consumer({.fail_on_data_loss = false});
 
   EXPECT_EQ(drain(), (Offsets{0, 1, 2}));
 }
 
 TEST_F(ConsumerResume, ContinuesAtATruncationThatItSeesIfItIsNotToFail) {
   append(3, "old");
-  open_consumer({});
+  open_consumer({.fail_on_data_loss = false});
   drain();
 
   replace_from(1, 3);

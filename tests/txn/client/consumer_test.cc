@@ -48,7 +48,7 @@ void expect_loss(Consumer& consumer, Offset resume_at) {
 
 TEST(Consumer, ReportsDeletedRecordsUntilItSeeks) {
   ClientMachine clients;
-  const auto consumer = consumer_of(clients, {kA}, {.fail_on_data_loss = true});
+  const auto consumer = consumer_of(clients, {kA});
   must_append(clients.machine().log("a"), make_batch({.count = 3}));
   ASSERT_OK(clients.machine().log("a").delete_records(2));
 
@@ -61,8 +61,8 @@ TEST(Consumer, ReportsDeletedRecordsUntilItSeeks) {
 TEST(Consumer, ReportsATruncationBelowItsPositionAfterTheLogHasGrownAgain) {
   ClientMachine clients;
   Log& log = clients.machine().log("a");
-  const auto ahead = consumer_of(clients, {kA}, {.fail_on_data_loss = true});
-  const auto unaffected = consumer_of(clients, {kA}, {.fail_on_data_loss = true});
+  const auto ahead = consumer_of(clients, {kA});
+  const auto unaffected = consumer_of(clients, {kA});
   must_append(log, make_batch({}));
   read_all(*unaffected);
   must_append(log, make_batch({}));
@@ -81,7 +81,7 @@ TEST(Consumer, ReportsACommittedOffsetPastTheLogEnd) {
   ClientMachine clients;
   ASSERT_OK(clients.offsets().commit("g", {{kA, 7}}));
 
-  expect_loss(*consumer_of(clients, {kA}, {.group = "g", .fail_on_data_loss = true}), 0);
+  expect_loss(*consumer_of(clients, {kA}, {.group = "g"}), 0);
 }
 
 TEST(Consumer, IsBlockedOnlyByPendingOffsetsOfItsOwnPartitions) {
@@ -165,11 +165,11 @@ TEST(Consumer, GoesWhereItIsSent) {
   EXPECT_EQ(code_of(consumer->seek(kB, 0)), ErrorCode::kNotFound);
 }
 
-TEST(Consumer, BeginsAnewWhereItsPositionIsGone) {
+TEST(Consumer, BeginsAnewWhereItsPositionIsGoneIfItIsNotToFail) {
   ClientMachine clients;
   Log& log = clients.machine().log("a");
   must_append(log, make_batch({.count = 5}));
-  const auto consumer = consumer_of(clients, {kA});
+  const auto consumer = consumer_of(clients, {kA}, {.fail_on_data_loss = false});
   ASSERT_TRUE(log.delete_records(4).ok());
 
   EXPECT_EQ(read_all(*consumer), Values{"a:v4"});

@@ -37,6 +37,10 @@ Status require(bool holds, const char* fault, const char* detail = "") {
   return make_error(ErrorCode::kPolicyViolation, std::string(fault) + detail);
 }
 
+bool is_poll_refused(const Status& polled) {
+  return !polled.ok() && polled.error().code == ErrorCode::kInvalidTxnState;
+}
+
 /// A fault that the driver imitates, to show that the model finds it.
 enum class PlantedBug : std::uint8_t { kNone, kDeletesBelowStart, kKeepsAbortedState };
 
@@ -87,6 +91,7 @@ class Sequence {
     std::vector<std::pair<std::size_t, std::size_t>> held = {};  // partition and input
     bool is_reading = false;
     std::unique_ptr<oncelog::Table> table = nullptr;
+    bool may_share_an_abort = false;  // another worker has aborted offsets that this one may hold
   };
 
   std::size_t below(std::size_t end) { return random_() % end; }
@@ -151,8 +156,7 @@ class Sequence {
     if (!one_in(8)) options.commit = CommitStrategy::kPerLog;  // faster to simulate
     TopicOptions topic{"in", static_cast<std::int32_t>(partitions)};
     if (listed) topic.config["retention.ms"] = std::to_string(*listed);
-    ONCELOG_TRY_ASSIGN(backend_, Backend::open(options, {topic, {"out"}},
-                                               {.offsets = {.keep_fingerprinted = true}}));
+    ONCELOG_TRY_ASSIGN(backend_, Backend::open(options, {topic, {"out"}}));
     model_.open_store(partitions, listed, as_application);
     for (std::size_t index = 0; index < partitions; ++index) {
       ONCELOG_TRY_ASSIGN(logs_.emplace_back(), backend_.store->find_log(input(index)));
@@ -282,7 +286,8 @@ class Sequence {
   Status feed(std::size_t index) {
     Partition& partition = model_.partitions[index];
     const std::size_t count = 1 + below(3);
-    const std::size_t how = below(6);  // 0 aborts, 1 and 2 commit
+    const std::size_t how =
+        below(6);  // 0 aborts, 1 and 2 commit, 3 leaves the flush to a destructor
     note("feed: partition, count, how", index, count, how);
     if (how <= 2) {
       if (feeder_ == nullptr) {
@@ -294,6 +299,10 @@ class Sequence {
       if (how == 0) ONCELOG_TRY(feeder_->flush());
       ONCELOG_TRY(how == 0 ? feeder_->abort() : feeder_->commit());
       ONCELOG_TRY(log(index).flush());  // the marker
+    } else if (how == 3) {
+      ONCELOG_TRY_ASSIGN(const auto lingering, Producer::open(backend_, {.linger_ms = kUnlimited}));
+      for (std::size_t i = 0; i < count; ++i)
+        ONCELOG_TRY(lingering->send(input(index), {.timestamp_ms = model_.now}));
     } else {
       RecordBatchBuilder batch;
       for (std::size_t i = 0; i < count; ++i)
@@ -425,6 +434,7 @@ class Sequence {
   Status on_rewound(Worker& worker) {
     ONCELOG_TRY(check_table(worker));
     worker.held.clear();
+    worker.may_share_an_abort = false;
     const std::vector<GroupOffset> positions = worker.consumer->positions();
     for (std::size_t index = 0; index < worker.cursors.size(); ++index) {
       Cursor& cursor = worker.cursors[index];
@@ -436,8 +446,12 @@ class Sequence {
   Result<bool> poll(Worker& worker) {
     note(worker.id, "polls");
     worker.is_reading = true;
-    model_.begin_poll(worker.cursors);
     const Result<std::span<const ConsumedRecord>> records = worker.consumer->poll();
+    if (is_poll_refused(records.status()) && worker.may_share_an_abort) {
+      ONCELOG_TRY(rewind(worker));
+      return false;
+    }
+    model_.begin_poll(worker.cursors);
     if (!records.ok()) {
       ONCELOG_TRY(skip_loss(worker, records.error()));
       return false;
@@ -551,6 +565,14 @@ class Sequence {
       if (&other != &worker && index < other.cursors.size()) other.cursors[index].is_stale = true;
     }
   }
+  /// REQUIRES: the group has an offset for each of their partitions.
+  bool passes_uncommitted_input(const std::vector<GroupOffset>& offsets) const {
+    return std::ranges::any_of(offsets, [this](const GroupOffset& one) {
+      const Partition& partition =
+          model_.partitions.at(static_cast<std::size_t>(one.partition.partition));
+      return partition.next(partition.stored->offset) < partition.next(one.offset);
+    });
+  }
   /// Aborts a transaction, or kills the process in it.
   Status abandon(Worker& worker) {
     const bool joins = one_in(2);
@@ -569,6 +591,17 @@ class Sequence {
     if (one_in(2)) ONCELOG_TRY(worker.producer->flush());
     if (one_in(5)) return restart(false);
     ONCELOG_TRY(worker.producer->abort());
+    for (Worker& other : workers_) {
+      if (&other != &worker && !offsets.empty()) other.may_share_an_abort = true;
+    }
+    if (passes_uncommitted_input(offsets)) {
+      ONCELOG_TRY(
+          require(is_poll_refused(worker.consumer->poll().status()), "a poll skips aborted input"));
+      if (one_in(3)) {
+        ONCELOG_TRY(commit(worker, Way::kSendComputed));
+        return poll(worker).status();
+      }
+    }
     if (keeps_state_ && bug_ == PlantedBug::kKeepsAbortedState) {
       ONCELOG_TRY(worker.producer->begin());
       ONCELOG_TRY(update_table(worker));

@@ -63,7 +63,7 @@ TEST(PollLimits, ReturnEveryCommittedRecordOnceAndInOrder) {
 TEST(PollLimits, ThePositionFollowsTheLastRecordThatWasReturned) {
   ClientMachine clients;
   must_append(clients.machine().log("a"), make_batch({.count = 5}));
-  const ConsumerOptions options{.group = "g", .fail_on_data_loss = true, .records_max = 2};
+  const ConsumerOptions options{.group = "g", .records_max = 2};
   const auto first = Consumer::open(clients.backend(), {kA}, options).value();
 
   EXPECT_EQ(poll_values(*first), (Values{"a:v0", "a:v1"}));

@@ -108,16 +108,80 @@ TEST_F(ProducerLifetime, AMarkerThatCannotBeWrittenIsReportedAndRetried) {
   EXPECT_EQ(state_of("p"), TransactionState::kCompleteAbort);
 }
 
-TEST_F(ProducerLifetime, UnsentRecordsAreReportedAtItsEndAndAtThatOfItsStore) {
-  producer_ = Producer::open(backend_, {.linger_ms = 5}).value();
-  ASSERT_OK(producer_->send_to("out", {}));
-  producer_ = Producer::open(backend_, {.linger_ms = 5}).value();
-  EXPECT_TRUE(has_warned("dropped 1 unsent record"));
+TEST_F(ProducerLifetime, ItsDestructorFlushes) {
+  producer_ = Producer::open(backend_, {.linger_ms = kUnlimited}).value();
+  Offset reported = kNoOffset;
+  ASSERT_OK(producer_->send_to("in", {.value = "a"}));
+  ASSERT_OK(producer_->send_to("out", {.value = "b"},
+                               [&](const Result<Offset>& offset) { reported = offset.value(); }));
 
+  producer_.reset();
+
+  EXPECT_EQ(reported, 0);
+  ASSERT_OK(reopen());
+  EXPECT_EQ(committed(backend_, "in") + committed(backend_, "out"), "ab");
+}
+
+TEST_F(ProducerLifetime, AFailedFlushOfItsDestructorFailsTheClose) {
+  producer_ = Producer::open(backend_, {.linger_ms = kUnlimited}).value();
+  ASSERT_OK(producer_->send_to("out", {}));
+  ASSERT_OK(log({"out", 0})->close());
+
+  producer_.reset();
+
+  EXPECT_TRUE(has_warned("dropped 1 unsent record"));
+  EXPECT_ERROR(ErrorCode::kNotOpen, backend_.close());
+}
+
+TEST_F(ProducerLifetime, ItsDestructorInsideACallbackFailsTheClose) {
+  producer_ = Producer::open(backend_, {.linger_ms = kUnlimited}).value();
+  ASSERT_OK(producer_->send_to("out", {}));
+
+  consumer_->commit([this](const Status&) { producer_.reset(); });
+  while (producer_ != nullptr)
+    backend_.store->poll(1'000'000);
+
+  EXPECT_ERROR(ErrorCode::kNotOpen, backend_.close());
+}
+
+TEST_F(ProducerLifetime, ItsUnflushedRecordsFailTheCloseButNotTheShutdown) {
+  producer_ = Producer::open(backend_, {.linger_ms = kUnlimited}).value();
   ASSERT_OK(producer_->send_to("in", {}));
   ASSERT_OK(producer_->send_to("out", {}));
-  ASSERT_OK(backend_.close());
+
+  EXPECT_ERROR(ErrorCode::kNotOpen, backend_.close());
+
   EXPECT_TRUE(has_warned("dropped 2 unsent records: the store was closed"));
+  EXPECT_OK(Backend::open(options_on(machine_)));
+}
+
+TEST_F(ProducerLifetime, ABatchWhoseOutcomeItHasNotSeenFailsTheClose) {
+  producer_ = Producer::open(backend_, {.batch_bytes = 1, .linger_ms = kUnlimited}).value();
+  ASSERT_OK(producer_->send_to("out", {}));  // waits, because it is the partition's first
+  ASSERT_OK(producer_->send_to("out", {}));
+
+  EXPECT_ERROR(ErrorCode::kNotOpen, backend_.close());
+}
+
+TEST_F(ProducerLifetime, AFailureThatItHasReturnedDoesNotFailTheClose) {
+  producer_ = Producer::open(backend_, {.linger_ms = kUnlimited}).value();
+  ASSERT_OK(producer_->send({"absent", 0}, {}));
+  ASSERT_FALSE(producer_->flush().ok());
+
+  EXPECT_OK(backend_.close());
+}
+
+TEST_F(ProducerLifetime, DiscardingItsTransactionIsOnlyAWarning) {
+  const auto other = open_producer("other");
+  for (Producer* const producer : {producer_.get(), other.get()}) {
+    ASSERT_OK(producer->begin());
+    ASSERT_OK(producer->send_to("out", {}));
+  }
+
+  producer_.reset();
+
+  EXPECT_TRUE(has_warned("dropped 1 unsent record"));
+  EXPECT_OK(backend_.close());
 }
 
 TEST(LogOwnership, ALogThatOutlivesItsStoreKeepsTheIoForItsDestructor) {

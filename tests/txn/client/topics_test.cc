@@ -140,7 +140,10 @@ TEST(BackendAtAPath, PrintsOnlyProblemsAndOnlyWithoutAListener) {
   const auto drop_a_record = [&temp](const std::function<void(const StoreEvent&)>& listener) {
     ::testing::internal::CaptureStderr();
     const Backend backend = Backend::open_at(temp.string(), {{"t"}}, listener).value();
-    EXPECT_OK(Producer::open(backend, {.linger_ms = kUnlimited}).value()->send_to("t", {}));
+    auto producer = Producer::open(backend, {.transactional_id = "p"}).value();
+    EXPECT_OK(producer->begin());
+    EXPECT_OK(producer->send_to("t", {}));
+    producer.reset();
     EXPECT_OK(backend.close());
     return ::testing::internal::GetCapturedStderr();
   };

@@ -89,6 +89,43 @@ constexpr std::array kClientCalls{
               w.restart_count();
               ASSERT_OK(Consumer::subscribe(backend, {"t"}, {.group = "new"}));
             }},
+    CostRow{"OpenConsumerOfANewGroup",
+            {2, 2, 2, 2},
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              w.restart_count();
+              ASSERT_OK(Consumer::open(backend, {{"t", 0}}, {.group = "new"}));
+            }},
+    CostRow{"DestroyProducerWithLingeringRecords",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              auto producer = Producer::open(backend, {.linger_ms = kUnlimited}).value();
+              const Offset end = w.log().offsets().log_end;
+              ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
+              w.restart_count();
+              producer.reset();
+              EXPECT_EQ(w.log().offsets().log_end, end + 1);
+            }},
+    CostRow{"PollAfterAbortedOffsets",
+            {2, 2, 2, 2},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              const auto producer = Producer::open(backend, {.transactional_id = "p"}).value();
+              const auto consumer = Consumer::open(backend, {{"t", 0}}, {.group = "g"}).value();
+              ASSERT_FALSE(consumer->poll().value().empty());
+              ASSERT_OK(producer->begin());
+              ASSERT_OK(producer->send_offsets("g", consumer->positions()));
+              ASSERT_OK(producer->abort());
+              w.restart_count();
+              EXPECT_ERROR(ErrorCode::kInvalidTxnState, consumer->poll());
+            }},
     CostRow{"PrepareAndComplete",
             {0, 0, 0, 0},
             {2, 2, 2, 2},
@@ -137,9 +174,7 @@ constexpr std::array kClientCalls{
             {1, 1, 1, 1},
             [](CostWorld& w) {
               const Backend backend = w.open_backend();
-              const auto consumer =
-                  Consumer::open(backend, {{"t", 0}}, {.group = "g", .fail_on_data_loss = true})
-                      .value();
+              const auto consumer = Consumer::open(backend, {{"t", 0}}, {.group = "g"}).value();
               ASSERT_OK(consumer->seek({"t", 0}, w.end() / 2));
               ASSERT_OK(consumer->poll());
               w.restart_count();
@@ -165,7 +200,8 @@ constexpr std::array kClientCalls{
               const auto log = store->open_log({"t", 0}).value();
               w.restart_count();
               ASSERT_OK(log->refresh());
-              ASSERT_OK(log->read({.from = w.end() - 1}, [](const RecordView&) { return true; }));
+              ASSERT_OK(log->read({w.end() - 1, Isolation::kReadUncommitted},
+                                  [](const RecordView&) { return true; }));
             }},
 };
 
@@ -278,8 +314,8 @@ constexpr std::array kCoordinatorCalls{
             {2, 2, 2, 2},
             [](CostWorld& w) {
               const Backend backend = w.open_backend();
-              w.restart_count();
               const auto consumer = Consumer::open(backend, {{"t", 0}}, {.group = "g"}).value();
+              w.restart_count();
               ASSERT_OK(consumer->seek({"t", 0}, 1));
               ASSERT_OK(consumer->commit());
               ASSERT_OK(backend.offsets->stable_offsets("g"));

@@ -90,7 +90,9 @@ class SmallJob : public ::testing::Test {
     consumer_ = open_consumer();
   }
   std::unique_ptr<Consumer> open_consumer() {
-    return Consumer::open(backend_, {{"t", kJobOutputs}}, {.group = "g", .records_max = 1}).value();
+    return Consumer::open(backend_, {{"t", kJobOutputs}},
+                          {.group = "g", .fail_on_data_loss = false, .records_max = 1})
+        .value();
   }
   /// Copies the number of the next input to each output.
   static void send_step(Producer& producer, Consumer& consumer, std::size_t padding = 0) {

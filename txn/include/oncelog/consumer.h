@@ -36,13 +36,13 @@ struct ConsumerOptions {
   std::int64_t bytes_max = 1 << 20;  ///< per partition and poll; one batch may exceed it
   /// Makes `poll` fail if records were deleted before they were read, or if records that were read
   /// are gone: after a truncation, a power loss, or a recreation of the log. `reset` then only
-  /// selects the first position. Compaction is not reported. Without it, the consumer continues
+  /// selects the first position. Compaction is not reported. If false, the consumer continues
   /// at a truncation that it sees, and otherwise at `reset`.
   ///
   /// With a group, `open` stores provisional starts, which the first poll or wait replaces with the
   /// positions where reading begins. An empty poll stores advances past markers and aborted
   /// records, unless a returned record is uncommitted. See docs/reference/clients.md#positions.
-  bool fail_on_data_loss = false;
+  bool fail_on_data_loss = true;
   std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
   /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
   /// partitions. One batch may exceed it.
@@ -108,6 +108,10 @@ class Consumer {
   /// Errors:
   /// - kOffsetOutOfRange, kOffsetGap: with `fail_on_data_loss`, until `seek` is called for the
   ///   partition. `Error::path` is "topic-partition", and `Error::offset` is where to resume.
+  /// - kInvalidTxnState: Producer::send_offsets got offsets of records that this consumer returned,
+  ///   and the transaction was aborted, has failed or has lost its producer. It lasts until
+  ///   `rewind`, a `seek` in the partition that `Error::path` names, or a commit of those offsets.
+  ///   The records of the last poll remain valid.
   /// - Those of Log::fetch, Log::when and `read_records`. If other partitions have records, the
   ///   error is deferred to the next call.
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms = 0);
@@ -142,7 +146,7 @@ class Consumer {
   Status seek(const TopicPartition& partition, OffsetReset where);
   /// Moves all positions back to the group's committed offsets. A partition without one returns to
   /// its last `seek`, or else to its start. Call it after aborting a transaction of
-  /// Producer::begin, or the next commit skips its input. Producer::begin_with does not need it.
+  /// Producer::begin, to poll its input again. Producer::begin_with does not need it.
   /// Errors, after which no position has changed:
   /// - kInvalidArgument: the consumer has no group.
   /// - kUnstableOffsetCommit: an open transaction has an offset for one of the partitions.

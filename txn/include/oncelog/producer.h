@@ -35,9 +35,9 @@ struct ProducerOptions {
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
   std::size_t batch_bytes = 16'384;              ///< batch.size
   /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
-  /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored,
-  /// except in a transaction, whose records wait until a batch is full, or until `flush`, `prepare`
-  /// or `commit`.
+  /// is sent by a later `send`, `flush` or `commit`, or by the destructor. 0: `send` returns once
+  /// its record is stored, except in a transaction, whose records wait until a batch is full, or
+  /// until `flush`, `prepare` or `commit`.
   ///
   /// Otherwise `send` submits a full batch and continues. It waits for a partition's first batch,
   /// and whenever 4 MiB are submitted. A batch that fails also fails those buffered after it.
@@ -92,10 +92,16 @@ class Producer {
   explicit Producer(std::unique_ptr<ProducerCore> core);
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
-  /// Waits for the submitted batches, and discards the other records with a warning. An open
-  /// transaction is left to time out or to the next producer. The discarded records' callbacks
-  /// receive kNotOpen, so the variables that they capture must outlive the producer. Their
-  /// exceptions are ignored.
+  /// Flushes if the producer has no transactional id, but does not call `reopen`. If that fails, or
+  /// is impossible inside a callback of the store, the store warns and its `close` returns the
+  /// error. `close` also fails, with kNotOpen, if such a producer still exists, has records to
+  /// flush, and has no `reopen`.
+  ///
+  /// An open transaction is left to time out or to the next producer. Its unsent records are
+  /// discarded with a warning, and their callbacks receive kNotOpen.
+  ///
+  /// The destructor runs the remaining callbacks, so the variables that they capture must outlive
+  /// the producer. Their exceptions are ignored.
   ~Producer();
 
   /// Adds a record to the partition's batch; the timestamp defaults to the current time. Records of
@@ -136,7 +142,8 @@ class Producer {
   /// - kInvalidTxnState: as for `begin`, or the consumer is part of another open transaction.
   /// - Those of Consumer::rewind: the rewind after an earlier abort failed.
   Status begin_with(Consumer& consumer);
-  /// Commits a group's offsets as part of the transaction.
+  /// Commits a group's offsets as part of the transaction. If that does not commit, the group's
+  /// consumers that had read up to these offsets are not rewound, but fail in Consumer::poll.
   /// Errors:
   /// - kInvalidTxnState: no transaction is open, or it is prepared.
   /// - kInvalidArgument: `Backend::offsets` is null, or `begin_with` commits this group's offsets.
