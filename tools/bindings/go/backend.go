@@ -50,8 +50,7 @@ type Backend struct {
 }
 
 // OpenBackendAt opens the store in path, and creates the missing partitions of topics. Make the same
-// call at every start. It uses the shared journal, runs only the retention and compaction that a
-// topic names, and prints warnings and errors to standard error.
+// call at every start. It uses the shared journal, and prints problems to standard error.
 func OpenBackendAt(path string, topics []Topic) (*Backend, error) {
 	return OpenBackendAtContext(blocking, path, BackendOptions{Topics: topics})
 }
@@ -147,7 +146,7 @@ func (b *Backend) OpenConsumer(logs []TopicPartition, settings Settings) (*Consu
 }
 
 // Subscribe opens a consumer of all partitions of topics, including later ones. By default,
-// max.poll.records is 500 and fail.on.data.loss is true.
+// max.poll.records is 500.
 func (b *Backend) Subscribe(topics []string, settings Settings) (*Consumer, error) {
 	return b.SubscribeContext(blocking, topics, settings)
 }

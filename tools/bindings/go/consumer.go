@@ -127,8 +127,11 @@ func (c *Consumer) takeTurn(ctx context.Context) error {
 // Poll waits for the next records and advances past them. It occupies no thread while it waits.
 // When ctx ends, it fails and leaves the records for the next poll.
 //
-// With fail.on.data.loss=true, a deletion or truncation fails each poll until SeekTo. The error's
+// Unless fail.on.data.loss=false, a deletion or truncation fails each poll until SeekTo. The error's
 // Path is then "topic-partition", and its Offset the offset at which to resume.
+//
+// If the consumer's positions were sent in a transaction that did not commit, each poll fails with
+// ErrInvalidTxnState until Rewind, SeekTo or a commit of those positions.
 func (c *Consumer) Poll(ctx context.Context) (records []ConsumedRecord, err error) {
 	for len(records) == 0 && err == nil { // a truncation can remove prefetched records
 		records, err = c.waitAndPoll(ctx)
@@ -252,7 +255,7 @@ func (c *Consumer) SeekToContext(ctx context.Context, topic string, partition in
 }
 
 // Rewind moves all positions back to the group's committed offsets. Call it after aborting a
-// transaction, or the next commit skips that transaction's input.
+// transaction, to poll its input again.
 func (c *Consumer) Rewind() error { return c.RewindContext(blocking) }
 
 // RewindContext is Rewind with a context.

@@ -107,7 +107,7 @@ func TestAPollThatTimesOutLosesNoRecord(t *testing.T) {
 
 func TestATruncationEndsAWaitingPoll(t *testing.T) {
 	store, log := open(t, t.TempDir())
-	consumer := must(store.OpenConsumer(nil, assigned, oncelog.Settings{"fail.on.data.loss": "true"}))
+	consumer := must(store.OpenConsumer(nil, assigned, nil))
 	must(log.Append(batch("a")))
 	must(consumer.TryPoll())
 	ended := startPoll(consumer)
@@ -167,6 +167,7 @@ func TestARewindReturnsToTheLastCommitOfAnyKind(t *testing.T) {
 	check(producer.Begin())
 	check(producer.SendPositions(consumer))
 	check(producer.Abort())
+	fails(t, errorOf(consumer.Poll(context.Background())), oncelog.ErrInvalidTxnState)
 	check(consumer.Rewind())
 	equal(t, text(consumer.TryPoll()), "bc")
 

@@ -274,6 +274,7 @@ func (p *Producer) CompleteContext(ctx context.Context, token *PreparedToken) er
 	})
 }
 
-// Close discards unsent records, so call Flush or Commit first. It leaves an open transaction to
-// its timeout or to the next producer with the same transactional.id.
+// Close flushes if the producer has no transactional.id. If that fails, the store warns, and
+// [Store.Close] returns the error; call Flush first to get it here. Close leaves an open transaction
+// to its timeout or to the next producer with the same transactional.id.
 func (p *Producer) Close() error { return p.handle.close() }

@@ -20,10 +20,9 @@ import (
 //
 //   - log.dirs: data directories, separated by commas; required without a list of paths
 //   - commit (default per-log): "shared-journal" lets many logs and transactions share one sync
-//   - log.retention.check.interval.ms (default 0): period of retention; 0 disables it
-//   - log.cleaner.backoff.ms (default 0): period of compaction; 0 disables it
-//   - producer.id.expiration.check.interval.ms (default 0): period of producer expiry; 0 disables it
-//   - named.cleanup.only (default false): no default retention or policy removes records
+//   - log.retention.check.interval.ms (default 300000): period of retention; 0 disables it
+//   - log.cleaner.backoff.ms (default 15000): period of compaction; 0 disables it
+//   - producer.id.expiration.check.interval.ms (default 600000): period of producer expiry; 0 disables it
 //   - close.maintenance.ms (default 5000): time that closing may spend on maintenance that is due
 //   - must.exist (default false): fail instead of creating a store
 //   - queue.memory.bytes (default 256 MiB): memory for queued asynchronous appends
@@ -39,7 +38,7 @@ import (
 //   - remote.storage.region (default AWS_REGION): the bucket's region
 //   - remote.storage.credentials: "instance-role" uses the role of the EC2 instance
 //   - remote.storage.cache.bytes (default 256 MiB): memory for downloaded records
-//   - remote.storage.upload.wait.max.ms (default -1, none): longest wait before an upload
+//   - remote.storage.upload.wait.max.ms (default 1 hour): longest wait before an upload; -1 is no limit
 //   - remote.log.manager.task.interval.ms (default 30000): period of uploads; 0 disables it
 //   - remote.log.manager.copier.thread.pool.size (default 10): concurrent uploads
 //   - remote.log.reader.threads (default 10): concurrent downloads
@@ -51,7 +50,7 @@ import (
 //   - durability (default durable): "written" acknowledges before the sync; not stored
 //   - on.damage (default fail): after corruption, "read-only" opens and "cut" truncates; not stored
 //   - cleanup.policy (default delete): "delete", "compact", or both with a comma
-//   - retention.ms (default 7 days): delete older segments; -1 disables it
+//   - retention.ms (default -1): delete older segments; -1 disables it
 //   - retention.bytes (default -1): delete the oldest segments above this size; -1 disables it
 //   - segment.bytes (default 1 GiB): start a new segment at this size
 //   - segment.ms (default 7 days): start a new segment at this age
@@ -93,7 +92,7 @@ import (
 //   - group.id: start at this group's committed offsets
 //   - auto.offset.reset (default earliest): the position without one; also "latest"
 //   - isolation.level (default read_committed): also "read_uncommitted"
-//   - fail.on.data.loss (default false; true with Subscribe): fail instead of skipping deleted or truncated records
+//   - fail.on.data.loss (default true): fail instead of skipping deleted or truncated records
 //   - max.poll.records (default unlimited; 500 with Subscribe): records of one poll
 //   - fetch.max.bytes (default 50 MiB): memory for the records of all partitions
 //   - max.partition.fetch.bytes (default 1 MiB): bytes of one partition in one poll
@@ -109,8 +108,7 @@ import (
 // # Offset store settings
 //
 //   - offsets.topic.num.partitions (default 1): fixed once the topic exists
-//   - offsets.retention.minutes (default 7 days): age at which offsets can be expired
-//   - keep.fingerprinted (default false): never expire the offsets of a producer or consumer
+//   - offsets.retention.minutes (default 7 days): age at which offsets can be expired, except a job's
 //   - offset.metadata.max.bytes (default 4096): largest metadata of an offset
 type Settings map[string]string
 

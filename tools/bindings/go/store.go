@@ -47,7 +47,7 @@ type StoreOptions struct {
 	Paths    []string
 	Settings Settings
 	// Listener, if set, receives each event as a logfmt line until Close returns. It must not block
-	// or call this package.
+	// or call this package. Without one, warnings and errors are printed to standard error.
 	Listener func(line string)
 }
 
@@ -136,6 +136,8 @@ func openStore(options StoreOptions, open func(*C.oncelog_config, C.uintptr_t, *
 }
 
 // OpenLog recovers or creates a log. It keeps the stored settings that settings does not name.
+// A log that is known to have lost records or its directory fails with ErrDamaged until
+// `oncelog recover --accept-loss`.
 func (s *Store) OpenLog(topic string, partition int32, settings Settings) (*Log, error) {
 	return s.OpenLogContext(blocking, topic, partition, settings)
 }
@@ -225,5 +227,6 @@ func (s *Store) Raw(call func(store unsafe.Pointer) error) error {
 }
 
 // Close completes pending appends, unlocks the directories, and closes everything that came from
-// the store: its logs, coordinator, offset store, producers and consumers.
+// the store: its logs, coordinator, offset store, producers and consumers. It does not flush those
+// producers, and returns an error if one without a transactional.id has dropped records.
 func (s *Store) Close() error { return s.handle.close() }

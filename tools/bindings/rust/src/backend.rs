@@ -44,8 +44,8 @@ pub struct Backend {
 
 impl Backend {
     /// Opens the store in `path`, and creates the missing partitions of `topics`. Make the same
-    /// call at every start. It uses the shared journal, runs only the retention and compaction that
-    /// a topic names, and prints warnings and errors to standard error.
+    /// call at every start. It uses the shared journal, and prints warnings and errors to standard
+    /// error.
     pub fn open_at(path: impl AsRef<Path>, topics: &[Topic]) -> Result<Self> {
         Self::open_by(Some(&c_path(path.as_ref())?), &[""; 0], topics, Default::default(), None)
     }

@@ -86,7 +86,7 @@ impl Consumer {
     }
 
     /// Reads all partitions of `topics`, including later ones. By default, `max.poll.records` is
-    /// 500 and `fail.on.data.loss` is true.
+    /// 500.
     pub fn subscribe(
         store: &Store,
         offsets: Option<&OffsetStore>,
@@ -108,9 +108,13 @@ impl Consumer {
 
     /// Returns the next records and advances past them, or returns none after `timeout`.
     ///
-    /// With `fail.on.data.loss=true`, a deletion or truncation fails each poll until
+    /// Unless `fail.on.data.loss=false`, a deletion or truncation fails each poll until
     /// [`seek`](Self::seek). [`Error::path`] is then "topic-partition", and [`Error::offset`] the
     /// offset at which to resume.
+    ///
+    /// If the consumer's positions were sent in a transaction that did not commit, each poll fails
+    /// with [`InvalidTxnState`](crate::ErrorKind::InvalidTxnState) until a
+    /// [`rewind`](Self::rewind), a seek or a commit of those positions.
     ///
     /// The records borrow the consumer:
     ///
@@ -177,7 +181,7 @@ impl Consumer {
     }
 
     /// Moves all positions back to the group's committed offsets. Call it after aborting a
-    /// transaction of [`Producer::begin`](crate::Producer::begin), or the next commit skips its input.
+    /// transaction of [`Producer::begin`](crate::Producer::begin), to poll its input again.
     pub fn rewind(&mut self) -> Result<()> {
         unsafe { check(ffi::oncelog_consumer_rewind(self.handle.lease().get())) }
     }

@@ -62,8 +62,9 @@ pub struct PreparedToken {
 
 /// An idempotent, optionally transactional producer.
 ///
-/// Dropping it waits for the submitted batches, discards other records with a warning, and leaves
-/// an open transaction to its timeout or to the next producer with the same `transactional.id`.
+/// Dropping it flushes if it has no `transactional.id`, which blocks. If that fails, the store
+/// warns, and [`Store::close`] returns the error. An open transaction is left to its timeout or to
+/// the next producer with the same `transactional.id`.
 #[derive(Debug)]
 pub struct Producer {
     pub(crate) handle: Arc<Exclusive<ffi::Producer>>,

@@ -90,7 +90,8 @@ pub struct Store {
 }
 
 impl Store {
-    /// Creates or locks the directories in the setting `log.dirs`. It opens no log.
+    /// Creates or locks the directories in the setting `log.dirs`. It opens no log. Warnings and
+    /// errors are printed to standard error.
     pub fn open(settings: Settings) -> Result<Self> {
         Self::open_paths(&[""; 0], settings)
     }
@@ -100,7 +101,7 @@ impl Store {
         Self::open_alone(paths, settings, None)
     }
 
-    /// Also passes each event to `listener` as a logfmt line, on the store's thread, until the
+    /// Instead passes each event to `listener` as a logfmt line, on the store's thread, until the
     /// `Store` and its clones are closed or dropped. The listener must not block. A panic aborts
     /// the process.
     pub fn open_with_listener(
@@ -161,7 +162,9 @@ impl Store {
     }
 
     /// Recovers or creates a log. It keeps the stored settings that `settings` does not name, and
-    /// stays open until the store closes, even if the [`Log`] is dropped.
+    /// stays open until the store closes, even if the [`Log`] is dropped. A log that is known to
+    /// have lost records or its directory fails with [`Damaged`](crate::ErrorKind::Damaged) until
+    /// `oncelog recover --accept-loss`.
     pub fn open_log(&self, topic: &str, partition: i32, settings: Settings) -> Result<Log> {
         let (store, topic, config) = (self.shared.get(), c_string(topic)?, config(settings)?);
         let handle = unsafe {
@@ -210,7 +213,8 @@ impl Store {
     }
 
     /// Shuts down cleanly and unlocks the directories. Close the coordinator first. Later calls on
-    /// the store's logs fail with [`NotOpen`](crate::ErrorKind::NotOpen).
+    /// the store's logs fail with [`NotOpen`](crate::ErrorKind::NotOpen). It also returns an error,
+    /// after the shutdown, if a producer without a `transactional.id` has not flushed its records.
     pub fn close(self) -> Result<()> {
         unsafe { check(ffi::oncelog_store_close(self.shared.get())) }
     }
