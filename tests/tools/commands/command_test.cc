@@ -244,14 +244,17 @@ TEST_F(Commands, DumpStreamsJsonLinesThatEndInASummary) {
 TEST_F(Commands, ConsumeShowsWhatProduceTook) {
   const std::string partition = make_partition();
 
-  const ProgramRun all = run_program("consume " + partition);
-  const ProgramRun committed = run_program("consume --read-committed " + partition);
+  const ProgramRun all = run_program("consume --read-uncommitted " + partition);
+  const ProgramRun committed = run_program("consume " + partition);
   const ProgramRun part = run_program("consume --from 3 --max 2 --offsets --keys " + partition);
 
   EXPECT_EQ(std::count(all.out.begin(), all.out.end(), '\n'), 30);
   EXPECT_EQ(std::count(committed.out.begin(), committed.out.end(), '\n'), 10);
   EXPECT_EQ(part.out, "3\tnull\tk3:line 3\n4\tnull\tk4:line 4\n");
+  EXPECT_EQ(committed.errors, "");
+  EXPECT_EQ(run_program("consume --read-committed " + partition).out, committed.out);
   EXPECT_EQ(run_program("consume --from 99 " + partition).exit_code, 2);
+  EXPECT_EQ(run_program("consume --read-committed --read-uncommitted " + partition).exit_code, 2);
 }
 
 TEST_F(Commands, ConsumeFailsBehindTheLastRecordWhenDurableOnesAreLost) {
@@ -267,9 +270,10 @@ TEST_F(Commands, ConsumeFailsBehindTheLastRecordWhenDurableOnesAreLost) {
   };
 
   fs::resize_file(first_log(), size - 1);
-  const ProgramRun cut = expect_loss("", "30");
-  expect_loss("--read-committed ", "30");
-  const ProgramRun not_shown = run_program("consume --high-watermark 20 " + partition);
+  const ProgramRun cut = expect_loss("--read-uncommitted ", "30");
+  expect_loss("", "30");
+  const ProgramRun not_shown =
+      run_program("consume --read-uncommitted --high-watermark 20 " + partition);
   write_file(first_log(), std::string(500, 'x'));
   expect_loss("", "0");
   expect_loss("--from 3 ", "0");

@@ -214,6 +214,24 @@ TEST_F(CommandsNextToAStore, ConsumeFollowsNewRecords) {
   EXPECT_EQ(read_text_file(at("seen")).value(), values_below(30));
 }
 
+TEST_F(JournalReaders, ConsumeSaysWhichOpenTransactionItWaitsFor) {
+  append(0,
+         testing::make_batch({.producer_id = 1, .epoch = 0, .sequence = 0, .transactional = true}));
+  const auto notice = [&] {
+    const Result<std::string> errors = read_text_file(at("errors"));
+    return errors.ok() ? *errors : "";
+  };
+  const std::jthread committer([&] {
+    test::eventually([&] { return !notice().empty(); });
+    append(1, testing::make_marker(1, 0, ControlType::kCommit));
+  });
+
+  run("consume @data/t-0 --follow --max 1 2>@errors | tee @seen");
+
+  EXPECT_NE(notice().find("waiting at the last stable offset 0"), std::string::npos) << notice();
+  EXPECT_EQ(read_text_file(at("seen")).value(), "v0\n");
+}
+
 // The journal is so small that the store overwrites its frames while they are read.
 TEST_F(CommandsNextToAStore, ReadersMissNothingWhileTheJournalWrapsAndSegmentsRoll) {
   start({.journal_bytes_max = 256 << 10}, {.segment_bytes = 20'000});

@@ -96,7 +96,8 @@ TEST_F(OkMeansReadable, ConsumeSaysWhyItStopsEarly) {
   make_log(25);
 
   EXPECT_TRUE(has(output("consume", "d/t-0"), "high watermark 25; not read: offsets 25 to 29"));
-  EXPECT_TRUE(has(output("consume --read-committed", "kafka/hanging-0"), "last stable offset 1"));
+  EXPECT_TRUE(has(output("consume", "kafka/hanging-0"), "offset 1, because a transaction is open"));
+  EXPECT_FALSE(has(output("consume --read-uncommitted", "kafka/hanging-0"), "not read"));
   EXPECT_EQ(output("consume --max 1", "d/t-0"), "v\n");
 }
 

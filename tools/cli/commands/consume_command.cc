@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -24,6 +25,8 @@ namespace oncelog::tools {
 namespace {
 
 constexpr std::chrono::milliseconds kFollowInterval{200};
+/// A running job nearly always has a transaction open, so --follow reports only one that lasts.
+constexpr int kPollsBeforeStallNotice = 10;
 constexpr int kReopensMax = 1000;
 
 struct ConsumeArguments {
@@ -34,13 +37,14 @@ struct ConsumeArguments {
   std::optional<std::int64_t> count_max;
   std::optional<std::int64_t> high_watermark;
   bool read_committed = false;
+  bool read_uncommitted = false;
   bool follow = false;
   bool keys = false;
   bool offsets = false;
   bool json = false;
 
   Isolation isolation() const {
-    return read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+    return read_uncommitted ? Isolation::kReadUncommitted : Isolation::kReadCommitted;
   }
 };
 
@@ -69,7 +73,8 @@ Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments
   }
   if (options.from == "earliest") return reader.offsets().log_start;
   if (options.from == "latest")
-    return options.read_committed ? reader.offsets().last_stable : reader.offsets().high_watermark;
+    return options.read_uncommitted ? reader.offsets().high_watermark
+                                    : reader.offsets().last_stable;
   std::int64_t offset = 0;
   const char* const end = options.from.data() + options.from.size();
   const auto parsed = std::from_chars(options.from.data(), end, offset);
@@ -105,19 +110,46 @@ Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments&
   return !wanted();
 }
 
+bool is_held_back(const PartitionOffsets& offsets, const ConsumeArguments& options) {
+  return !options.read_uncommitted && offsets.last_stable < offsets.high_watermark;
+}
+
+void explain_open_transaction(const PartitionInspector& reader, std::string_view state,
+                              Offset next) {
+  print_error(
+      text("{}: {} at the last stable offset {}, because a transaction is open; not read: {}; see "
+           "`oncelog explain-lso`, or use --read-uncommitted",
+           reader.directory().path, state, reader.offsets().last_stable,
+           offset_range_text(next, reader.offsets().log_end - 1)));
+}
+
+/// Reports once each transaction that keeps --follow waiting.
+class StallNotice {
+ public:
+  void after_poll(const PartitionInspector& reader, const ConsumeArguments& options, Offset next) {
+    const PartitionOffsets& offsets = reader.offsets();
+    if (std::exchange(last_stable_, offsets.last_stable) != offsets.last_stable) polls_ = 0;
+    if (!is_held_back(offsets, options) || next >= offsets.log_end) return;
+    if (++polls_ == kPollsBeforeStallNotice) explain_open_transaction(reader, "waiting", next);
+  }
+
+ private:
+  Offset last_stable_ = kNoOffset;
+  std::int64_t polls_ = 0;
+};
+
 void explain_early_stop(const PartitionInspector& reader, const ConsumeArguments& options,
                         Offset next) {
   const PartitionOffsets& offsets = reader.offsets();
   const std::string& path = reader.directory().path;
-  if (next < offsets.log_end) {
-    const bool unstable = options.read_committed && offsets.last_stable < offsets.high_watermark;
+  if (next < offsets.log_end && is_held_back(offsets, options)) {
+    explain_open_transaction(reader, "stopped", next);
+  } else if (next < offsets.log_end) {
     print_error(
-        text("{}: stopped at the {} {}; not read: {}; {}", path,
-             unstable ? "last stable offset" : "high watermark",
-             unstable ? offsets.last_stable : offsets.high_watermark,
-             offset_range_text(next, offsets.log_end - 1),
-             unstable ? "see `oncelog explain-lso`"
-                      : text("use --high-watermark {} to read to the log end", offsets.log_end)));
+        text("{}: stopped at the high watermark {}; not read: {}; use --high-watermark {} to read "
+             "to the log end",
+             path, offsets.high_watermark, offset_range_text(next, offsets.log_end - 1),
+             offsets.log_end));
   }
   // A running broker is often in the middle of a write.
   const Verdict verdict = reader.recovery_report().verdict;
@@ -138,6 +170,7 @@ void print_consume_summary(FileSystem& files, const PartitionInspector& reader,
 int consume(FileSystem& files, const ConsumeArguments& options) {
   Progress meter("consuming", 0, Progress::Output::kStream);
   ConsumePosition progress;
+  StallNotice stall;
   for (int reopened = 0;;) {
     std::optional<Progress> loading;
     if (progress.next == kNoOffset) loading.emplace(text("loading {}", options.directory));
@@ -166,11 +199,16 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (options.json) print_consume_summary(files, *reader, progress);
       return kExitFine;
     }
+    stall.after_poll(*reader, options, progress.next);
     std::this_thread::sleep_for(kFollowInterval);
   }
 }
 
 int run(const ConsumeArguments& options) {
+  if (options.read_committed && options.read_uncommitted) {
+    print_error("--read-committed and --read-uncommitted are mutually exclusive");
+    return kExitTrouble;
+  }
   const bool by_time = !options.from_time.empty();
   if ((by_time && options.last) || (options.from != "earliest" && (by_time || options.last))) {
     print_error("--from, --from-time and --last are mutually exclusive");
@@ -192,14 +230,15 @@ int run(const ConsumeArguments& options) {
 void add_consume(Cli& cli) {
   const auto options = std::make_shared<ConsumeArguments>();
   cli.add("consume",
-          "Print a partition's records, one per line.\n"
-          "Reads the files without a lock, so a broker may be running. Stops at the\n"
+          "Print a partition's committed records, one per line.\n"
+          "Reads the files without a lock, so a broker may be running. Skips aborted\n"
+          "records, and stops before an open transaction. Also stops at the\n"
           "checkpointed high watermark, which can lag by a few seconds, or longer if\n"
           "Kafka left it and a single node now serves the directory. Without a\n"
           "checkpoint it reads to the log end, which may include unacknowledged records.\n"
           "--follow polls five times a second. --json adds base64 for bytes that are not\n"
           "UTF-8, and `produce --input-format json` reads it back.",
-          "oncelog consume data/orders-0 --read-committed --from 1200 --max 10")
+          "oncelog consume data/orders-0 --from 1200 --max 10")
       .path("DIR", options->directory, "partition directory")
       .text("--from", options->from, "first offset, or earliest (default) or latest")
       .text("--from-time", options->from_time,
@@ -207,7 +246,9 @@ void add_consume(Cli& cli) {
       .number("--last", options->last, "start this many records before the end", 0)
       .number("--max", options->count_max, "stop after this many records", 0)
       .flag("--read-committed", options->read_committed,
-            "skip aborted records and stop at the last stable offset")
+            "skip aborted records and stop at the last stable offset (default)")
+      .flag("--read-uncommitted", options->read_uncommitted,
+            "also print the records of aborted and open transactions")
       .flag("--follow", options->follow, "wait for more records at the end")
       .flag("--keys", options->keys, "print the key and a tab before the value")
       .flag("--offsets", options->offsets, "print the offset and a tab first")
