@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -57,16 +58,26 @@ TEST_F(IncompleteRun, ReportsBufferedLines) {
   EXPECT_FALSE(has_text(run("seq 20; touch data; seq 20", "true"), "lines arrived"));
 }
 
+TEST_F(IncompleteRun, PassesWithMissingOrLateLinesOnlyIfThatIsAccepted) {
+  for (const auto& [kind, output] : {std::pair{"no_lines", "true"}, {"late_lines", "seq 20"}}) {
+    options_.accepted_gaps = {"pairs"};
+
+    run(std::string("echo saved >new; sync new; mv new data; sync .; ") + output,
+        "! [ -e data ] || grep -q saved data");
+
+    EXPECT_EQ(report().outcome(), Outcome::kInconclusive) << kind;
+    options_.accepted_gaps.emplace_back(kind);
+    EXPECT_EQ(report().outcome(), Outcome::kPassed) << report().text();
+  }
+}
+
 TEST_F(IncompleteRun, DoubtsACheckThatCannotFail) {
   for (const Method method : {Method::kSystemCalls, Method::kKill}) {
     options_.method = method;
     options_.states = method == Method::kKill ? 1 : 60;
-    options_.is_strict = false;
 
     EXPECT_TRUE(run("echo saved >data; echo done", std::string("{ ") + kSavedCheck + "; } | cat")
                     .starts_with("INCOMPLETE: the check accepts both"));
-    EXPECT_EQ(report().outcome(), Outcome::kPassed);
-    options_.is_strict = true;
     EXPECT_EQ(report().outcome(), Outcome::kInconclusive);
     EXPECT_TRUE(std::filesystem::is_empty(root_.path()));
   }
@@ -139,20 +150,20 @@ TEST_F(IncompleteRun, DoubtsACheckThatOnlyRejectsAnUntestedPrefix) {
 
 TEST_F(IncompleteRun, AcceptsOnlyTheNamedGapAndStillReportsIt) {
   options_.is_strict = true;
-  options_.accepted_gap = "check";
+  options_.accepted_gaps = {"check"};
 
   EXPECT_TRUE(has_text(run(kCorrect, "true"), "accepted by --accept-gap check"));
   EXPECT_TRUE(has_text(html_page(report()), "accepted by --accept-gap check"));
   EXPECT_TRUE(report().json()["incomplete"].as_bool());
   EXPECT_TRUE(report().json()["untested"].items().at(0)["accepted"].as_bool());
   EXPECT_EQ(report().outcome(), Outcome::kPassed);
-  options_.accepted_gap = "pairs";
+  options_.accepted_gaps = {"pairs"};
   EXPECT_EQ(report().outcome(), Outcome::kInconclusive);
 }
 
 TEST_F(IncompleteRun, AcceptsNoFatalGap) {
   options_.seconds = 0;
-  options_.accepted_gap = "call_sites";
+  options_.accepted_gaps = {"call_sites"};
 
   EXPECT_FALSE(has_text(run(kCorrect, kSavedCheck), "accepted"));
   EXPECT_EQ(report().outcome(), Outcome::kInconclusive);
@@ -173,6 +184,7 @@ TEST_F(IncompleteRun, GarblesNoFileOutsideItsDirectory) {
 TEST_F(IncompleteRun, ReportsAWorkloadThatOnlyTheDefaultLimitStopped) {
   const std::string endless = std::string(kCorrect) + "; sleep 600";
   options_.states = 1;
+  options_.accepted_gaps = {"no_lines"};  // the only state can precede the line
   for (const Method method : {Method::kSystemCalls, Method::kKill}) {
     options_.method = method;
 

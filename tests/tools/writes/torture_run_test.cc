@@ -54,7 +54,8 @@ TEST_F(TortureRun, KeepsTheStateFromBeforeTheCheckWithItsCompleteLines) {
 TEST_F(TortureRun, EndsDaemonsBeforeTheCheck) {
   const ProgramRun run =
       kill("setsid sh -c 'echo $$ >pid; exec sleep 600' & until [ -s pid ]; do :; done",
-           "! [ -s pid ] || ! [ -e /proc/$(cat pid) ]");
+           "! [ -s pid ] || ! [ -e /proc/$(cat pid) ]",
+           "--workload-seconds 600 --accept-gap no_lines --accept-gap check");
 
   EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
 }
@@ -70,17 +71,27 @@ TEST_F(TortureRun, ReportsAHangingCheckInItsPage) {
   EXPECT_NE(html.find("the check exceeded 50 ms"), std::string::npos);
 }
 
-TEST_F(TortureRun, WarnsOfAWorkloadWithoutOutput) {
-  EXPECT_NE(kill("touch file", "true").errors.find("printed no line"), std::string::npos);
+TEST_F(TortureRun, FailsUntilEachGapThatTestedNothingIsAccepted) {
+  const auto run_with = [&](const std::string& flags) {
+    return kill("touch file", "true", "--workload-seconds 600 " + flags);
+  };
+
+  EXPECT_NE(run_with("").out.find("printed no line"), std::string::npos);
+  for (const char* const flags : {"", "--accept-gap check", "--accept-gap no_lines"})
+    EXPECT_EQ(run_with(flags).exit_code, 2) << flags;
+  EXPECT_EQ(run_with("--accept-gap check --accept-gap no_lines").exit_code, 0);
 }
 
-TEST_F(TortureRun, AcceptsOneKnownKindOfGap) {
+TEST_F(TortureRun, AcceptsOnlyKnownKindsOfGap) {
   const std::string workload = "touch file; echo";
 
   EXPECT_EQ(kill(workload, "true", "--workload-seconds 600 --strict --accept-gap check").exit_code,
             0);
-  EXPECT_EQ(kill(workload, "true", "--accept-gap unknown").exit_code, 2);
-  EXPECT_EQ(kill(workload, "true", "--accept-gap data_elsewhere").exit_code, 2);
+  for (const std::string kind : {"unknown", "data_elsewhere"}) {
+    const ProgramRun run = kill(workload, "true", "--accept-gap " + kind);
+    EXPECT_EQ(run.exit_code, 2);
+    EXPECT_NE(run.errors.find("cannot accept '" + kind), std::string::npos) << run.errors;
+  }
 }
 
 TEST_F(TortureRun, DistinguishesBrokenCommandsFromViolations) {

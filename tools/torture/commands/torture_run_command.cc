@@ -1,10 +1,13 @@
 // `oncelog torture run`: crash tests of the user's own program.
+#include <algorithm>
+#include <array>
 #include <limits>
 #include <memory>
 #include <optional>
 #include <random>
 #include <sstream>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tools/common/html/page.h"
@@ -31,6 +34,27 @@ struct TortureRunArguments {
   std::string html;
   bool json = false;
 };
+
+constexpr auto kAcceptableGaps = std::to_array<std::string_view>(
+    {"check", "no_lines", "late_lines", "unsynced_file_elsewhere", "workload_stopped", "call_sites",
+     "pairs", "faults", "slow_syncs"});
+
+std::string acceptable_gaps_text() {
+  std::string list;
+  for (const std::string_view kind : kAcceptableGaps)
+    list += text("{}{}", list.empty() ? "" : ", ", kind);
+  return list;
+}
+
+Status check_accepted_gaps(const std::vector<std::string>& kinds) {
+  for (const std::string& kind : kinds) {
+    if (std::ranges::count(kAcceptableGaps, kind) > 0) continue;
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        text("--accept-gap: cannot accept '{}'; expected one of {}", kind, acceptable_gaps_text()));
+  }
+  return {};
+}
 
 Result<std::vector<crash_test::FaultKind>> parse_fault_kinds(const std::string& list) {
   std::vector<crash_test::FaultKind> kinds;
@@ -79,6 +103,7 @@ Result<crash_test::TestOptions> plan_program(const TortureRunArguments& argument
   if (options.check.empty() || options.workload.empty() == options.replay.empty())
     return make_error(ErrorCode::kInvalidArgument,
                       "give --check, and either --workload or --replay");
+  ONCELOG_TRY(check_accepted_gaps(options.accepted_gaps));
   if (!options.replay.empty()) {
     options.method = crash_test::Method::kReplay;
     return options;
@@ -134,9 +159,9 @@ void add_torture_run(Command& torture) {
            "considers acknowledged. The check runs in that directory after each crash, reads the\n"
            "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
            "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
-           "nothing was tested, or if a check failed on a full disk. A run that left something\n"
-           "untested, or whose check accepts both lost and corrupt data, says INCOMPLETE\n"
-           "in its first line.",
+           "a check failed on a full disk, or if nothing was tested: the check accepts both lost\n"
+           "and corrupt data, or the workload's lines were missing or late. A run that left\n"
+           "something untested says INCOMPLETE in its first line.",
            "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
       .text("--workload", program.workload, "shell command that writes")
       .text("--check", program.check, "shell command that recovers and verifies")
@@ -149,11 +174,10 @@ void add_torture_run(Command& torture) {
             "continue after a failure, and list each distinct cause once")
       .text("--baseline", arguments->baseline,
             "keep going, and accept the causes whose ids are in this file")
-      .flag("--strict", program.is_strict, "exit with 2 if the run is incomplete")
-      .choice("--accept-gap", program.accepted_gap,
-              {"none", "check", "no_lines", "late_lines", "unsynced_file_elsewhere",
-               "workload_stopped", "call_sites", "pairs", "faults", "slow_syncs"},
-              "one kind of incomplete run that passes with --strict; it is still reported")
+      .flag("--strict", program.is_strict, "exit with 2 if the run is incomplete in any way")
+      .texts("--accept-gap", program.accepted_gaps,
+             "a kind of incomplete run that passes, and is still reported; repeatable: " +
+                 acceptable_gaps_text())
       .number("--jobs", program.jobs,
               "checks to run at once, each with its own directory and $ONCELOG_JOB", 1, 256)
       .choice("--crash", arguments->crash, {"auto", "power", "kill"},

@@ -58,10 +58,10 @@ void add_gaps_of_commands(Session& session) {
   TestResult& result = session.result();
   if (!session.first_workload() || session.has_failed() || result.states == 0) return;
   if (result.states_with_lines == 0) {
-    const Gap gap{"no_lines", "the workload printed no line before any crash",
-                  "flush its output after each line"};
-    session.warn(gap.reason + "; " + gap.remedy);
-    result.gaps.push_back(gap);
+    result.gaps.push_back(
+        {"no_lines", "the workload printed no line before any crash",
+         "print and flush a line for each acknowledgement, or use --accept-gap no_lines if the "
+         "program acknowledges nothing"});
   }
   if (session.first_workload()->was_stopped && !session.options().workload_ms) {
     result.gaps.push_back(

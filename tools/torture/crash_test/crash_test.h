@@ -50,8 +50,8 @@ struct TestOptions {
       false;  ///< after a failure; only kSystemCalls uses this, `baseline` and `jobs`
   Baseline baseline;
   std::int64_t jobs = 1;
-  bool is_strict = false;    ///< an incomplete run does not pass
-  std::string accepted_gap;  ///< a `Gap::kind` that passes despite `is_strict`, unless it is fatal
+  bool is_strict = false;                  ///< every gap prevents a pass
+  std::vector<std::string> accepted_gaps;  ///< each `Gap::kind` that passes, unless it is fatal
   std::function<void(std::string_view)> on_progress;
   std::function<void(const std::string&)> on_warning;
 };
@@ -73,7 +73,12 @@ struct Gap {
   std::string_view kind;  ///< a literal, for JSON
   std::string reason;
   std::string remedy;
-  bool is_fatal = false;  ///< the run could hardly have found a bug
+  bool is_fatal = false;  ///< the run could hardly have found a bug, whatever the program is
+
+  /// The acknowledgements were not tested, which suits only some programs.
+  bool needs_acceptance() const {
+    return kind == "check" || kind == "no_lines" || kind == "late_lines";
+  }
 };
 
 struct Share {

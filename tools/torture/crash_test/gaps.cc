@@ -52,7 +52,8 @@ std::optional<Gap> late_lines(const Recording& recording) {
       "late_lines",
       tools::text("the workload's {} lines arrived in {}, too late to test most acknowledgements",
                   lines, count_text(blocks, "block")),
-      "flush its output after each line"};
+      "flush its output after each line, or use --accept-gap late_lines if it acknowledges in "
+      "such blocks"};
 }
 
 void SiteCoverage::require(const Trace& trace, const PlannedState& state) {

@@ -108,7 +108,7 @@ std::ptrdiff_t new_failures(const TestResult& result) {
 Outcome Report::outcome() const {
   if (result.failure() != nullptr) return Outcome::kFailed;
   const auto prevents_pass = [&](const Gap& gap) {
-    return gap.is_fatal || (options.is_strict && !is_accepted(gap));
+    return gap.is_fatal || ((options.is_strict || gap.needs_acceptance()) && !is_accepted(gap));
   };
   return result.interrupted || std::ranges::any_of(result.gaps, prevents_pass)
              ? Outcome::kInconclusive
@@ -116,11 +116,11 @@ Outcome Report::outcome() const {
 }
 
 bool Report::is_accepted(const Gap& gap) const {
-  return !gap.is_fatal && gap.kind == options.accepted_gap;
+  return !gap.is_fatal && std::ranges::count(options.accepted_gaps, gap.kind) > 0;
 }
 
 std::string Report::advice(const Gap& gap) const {
-  return is_accepted(gap) ? "accepted by --accept-gap " + options.accepted_gap : gap.remedy;
+  return is_accepted(gap) ? tools::text("accepted by --accept-gap {}", gap.kind) : gap.remedy;
 }
 
 std::vector<std::string> Report::unused_baseline() const {
