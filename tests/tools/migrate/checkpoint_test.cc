@@ -1,4 +1,6 @@
 // `checkpoint`: independent copies, whole data directories and Kafka's clean-shutdown marker.
+#include <sys/stat.h>
+
 #include <fstream>
 
 #include <nlohmann/json.hpp>
@@ -38,6 +40,25 @@ TEST_F(CheckpointCommand, CopiesABrokersDirectoryWithoutChangingIt) {
   EXPECT_EQ(run("migrate @copy --to-files @x --skip-undecided --dry-run").out,
             run("migrate @data --to-files @x --skip-undecided --dry-run").out);
   expect_failure("checkpoint @data @copy", 2, "empty directory");
+}
+
+TEST_F(CheckpointCommand, AndItsSiblingsCloseOnlyANewDirectoryToOtherUsers) {
+  const mode_t before = ::umask(002);
+  append(0, testing::make_batch({}));
+  std::filesystem::create_directory(at("existing"));
+
+  for (const char* const command :
+       {"checkpoint @data @whole", "checkpoint @data/t-0 @single", "checkpoint @data @existing",
+        "migrate @data --to-files @export", "produce @new/t-0 </dev/null", "move @new/t-0 @moved"})
+    run(command);
+
+  ::umask(before);
+  const auto mode_of = [&](const char* name) {
+    return static_cast<unsigned>(std::filesystem::status(at(name)).permissions());
+  };
+  for (const char* const name : {"whole", "single", "export", "export/data", "new", "moved"})
+    EXPECT_EQ(mode_of(name), 0770U) << name;
+  EXPECT_EQ(mode_of("existing"), 0775U);
 }
 
 TEST_F(CheckpointCommand, CopyFailsVerificationIfItIsUnfinishedOrItsCatalogIsCorrupt) {

@@ -23,8 +23,8 @@ class RemoteRestore : public TieredNode {
   }
   /// Leaves `new` with orders-0 restored, and orders-1 created but empty.
   void interrupt_restore() const {
-    write_log({"orders", 0});
-    write_log({"orders", 1});
+    write_log({"orders", 0}, kId, {{"retention.ms", "604800000"}});
+    write_log({"orders", 1}, kId, {{"retention.ms", "604800000"}});
     const std::string snapshot = object("orders-1", ".snapshot");
     // Without the batches, the snapshot cannot be rebuilt.
     const auto batches = std::filesystem::path(snapshot).replace_extension(".log");
@@ -50,6 +50,8 @@ TEST_F(RemoteRestore, ServesTheUploadedCommittedRecords) {
   EXPECT_EQ(topic.config.at("message.timestamp.type"), "CreateTime");  // a broker's may differ
   EXPECT_FALSE(topic.config.contains("producers.max"));
   EXPECT_EQ(run_json("state new/orders-0")["lastStableOffset"], Json(8));
+  EXPECT_EQ(std::filesystem::status("new").permissions() & std::filesystem::perms::others_all,
+            std::filesystem::perms::none);
   run("verify new");
 }
 

@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -128,6 +129,28 @@ TEST_F(CopyPermissions, AreThoseOfTheSourceInEveryKindOfCopy) {
     EXPECT_EQ(mode_of(temp_.path(copy)), 0750U) << copy;
     expect_modes(copy, 0750, 0640);
   }
+}
+
+TEST_F(CopyPermissions, KeepOtherUsersOutOfANewStoreAndOfTheCopyOfAPublicOne) {
+  EXPECT_EQ(mode_of(source_), 0750U);
+  set_modes(0755, 0644);
+
+  ASSERT_OK(store_->back_up(temp_.path("copy")));
+
+  EXPECT_EQ(mode_of(temp_.path("copy")), 0750U);
+  EXPECT_EQ(mode_of(source_), 0755U);
+}
+
+TEST_F(CopyPermissions, LetOnlyTheOwnerReadTheAclsAndUsers) {
+  std::ofstream(source_ + "/oncelog.security") << "keys";
+  set_modes(0755, 0644);
+
+  ASSERT_OK(store_->back_up(temp_.path("copy")));
+
+  std::string copied;
+  std::ifstream(temp_.path("copy/oncelog.security")) >> copied;
+  EXPECT_EQ(copied, "keys");
+  EXPECT_EQ(mode_of(temp_.path("copy/oncelog.security")), 0600U);
 }
 
 TEST_F(CopyPermissions, FollowAPrivateDataDirectoryIntoOneThatExists) {

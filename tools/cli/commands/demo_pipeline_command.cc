@@ -175,7 +175,10 @@ int run(const PipelineArguments& options) {
     if (const Status allowed = check_links_into(options.directory); !allowed.ok())
       return fail(allowed.error());
     std::error_code error;
-    std::filesystem::create_directories(options.directory, error);
+    if (std::filesystem::create_directories(options.directory, error)) {
+      std::filesystem::permissions(options.directory, std::filesystem::perms::others_all,
+                                   std::filesystem::perm_options::remove, error);
+    }
     if (!error && std::filesystem::is_empty(options.directory, error) && !error)
       return run_in(options.directory, options);
     print_error(options.directory + ": the directory for the demo must exist and be empty");

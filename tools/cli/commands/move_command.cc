@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/internal/private_files.h"
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/links.h"
@@ -39,15 +40,18 @@ Result<FileAttributes> attributes_in(FileSystem& files, const std::string& direc
   return attributes;
 }
 
-/// Creates the missing directories of `path` with the owner and mode of `model`.
+/// Creates the missing directories of `path` with the owner and mode of the partition `model`, but
+/// without permissions for other users.
 Status create_data_dir(FileSystem& files, const std::filesystem::path& path,
                        const std::string& model) {
   const Result<FileStat> existing = files.stat(path);
   if (existing.ok() || existing.error().code != ErrorCode::kNotFound) return existing.status();
   ONCELOG_TRY(create_data_dir(files, path.parent_path(), model));
-  ONCELOG_TRY(files.make_directory(path));
+  ONCELOG_TRY(make_private_directory(files, path));
   struct stat original {};
-  return ::stat(model.c_str(), &original) == 0 ? restore_attributes(path, original) : Status{};
+  if (::stat(model.c_str(), &original) != 0) return {};
+  original.st_mode &= ~mode_t{S_IRWXO};
+  return restore_attributes(path, original);
 }
 
 /// Returns the partition's size in bytes.

@@ -16,6 +16,7 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/repair.h"
 
+#include "storage/internal/private_files.h"
 #include "tools/cli/migrate/output_file.h"
 #include "tools/cli/migrate/topic_rules.h"
 #include "tools/common/io_files.h"
@@ -108,7 +109,7 @@ std::string topic_arguments(const Source& source) {
   for (const SourceTopic& topic : source.topics) {
     out += text("--topic={} --partitions={}", topic.name, topic.partitions);
     Properties config = topic.config;
-    // The target's defaults are unknown here and must not delete the records on arrival.
+    // The target's defaults are unknown here, so not even --topic-config can select these two.
     config.insert({{"retention.ms", "-1"}, {"retention.bytes", "-1"}});
     for (auto& [name, value] : config) {
       std::erase(value, ' ');
@@ -158,7 +159,7 @@ Status check_export(FileSystem& files, const SourceLog& log, const std::string& 
 
 Status export_partitions(FileSystem& files, const Source& source, const std::string& data_dir,
                          TimestampMs now) {
-  ONCELOG_TRY(files.make_directory(data_dir));
+  ONCELOG_TRY(make_private_directory(files, data_dir));
   SegmentExporter exporter(files, now);
   std::string starts;
   std::string ends;
@@ -233,7 +234,7 @@ Status export_files(FileSystem& files, const Source& source, const std::string& 
   const std::string parent = std::filesystem::path(destination).parent_path().string();
   ONCELOG_TRY_ASSIGN(const auto scratch, TemporaryDirectory::make_in(parent, "oncelog-export"));
   const std::string staged = scratch.path() + "/copy";
-  ONCELOG_TRY(files.make_directory(staged));
+  ONCELOG_TRY(make_private_directory(files, staged));
   ONCELOG_TRY(save_text(files, staged + "/topics.txt", topic_arguments(source)));
   ONCELOG_TRY(save_groups(files, source.groups, staged));
   ONCELOG_TRY(export_partitions(files, source, staged + "/data", now));

@@ -11,6 +11,7 @@
 #include "oncelog/inspect.h"
 #include "oncelog/store.h"
 
+#include "storage/internal/private_files.h"
 #include "tools/common/metadata/restore_marker.h"
 #include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
@@ -40,7 +41,8 @@ Status check_earlier_attempt(FileSystem& files, const std::string& path, const T
     return occupied_directory("the unfinished restore had another bucket or other options", path);
   ONCELOG_TRY_ASSIGN(const auto log, PartitionInspector::open(files, path, {INT64_MAX}));
   bool has_records = false;
-  ONCELOG_TRY(log.read({}, [&](const RecordView&) { return !(has_records = true); }).status());
+  const auto stop_at_record = [&](const RecordView&) { return !(has_records = true); };
+  ONCELOG_TRY(log.read({.isolation = Isolation::kReadUncommitted}, stop_at_record).status());
   if (has_records) return occupied_directory("records were appended during the restore", path);
   return {};
 }
@@ -49,7 +51,7 @@ Status create_missing_directories(FileSystem& files, const std::filesystem::path
   const Result<FileStat> existing = files.stat(path);
   if (existing.ok() || existing.error().code != ErrorCode::kNotFound) return existing.status();
   ONCELOG_TRY(create_missing_directories(files, path.parent_path()));
-  ONCELOG_TRY(files.make_directory(path));
+  ONCELOG_TRY(make_private_directory(files, path));
   return files.sync_directory(path.parent_path());
 }
 

@@ -180,7 +180,8 @@ Status DirectoryHost::start() {
 Result<std::unique_ptr<Host>> make_directory_host(const std::string& directory) {
   ONCELOG_TRY(check_links_into(directory));
   std::error_code error;
-  fs::create_directories(directory, error);
+  if (fs::create_directories(directory, error))
+    fs::permissions(directory, fs::perms::others_all, fs::perm_options::remove, error);
   if (error) return file_error("cannot create the directory", directory, error);
   // The child that is to use it could only say that it ended.
   if (const auto io = make_system_io(); !io.ok()) return io.error();

@@ -1,18 +1,11 @@
 // Reading and replacing oncelog.security.
 #include "tools/common/metadata/security_file.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <memory>
-#include <system_error>
 #include <utility>
 
 #include "oncelog/state_file.h"
 
-#include "storage/io/path_guard.h"
+#include "storage/internal/private_files.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -20,32 +13,6 @@ namespace {
 
 /// Its records are binary, and have their own version and checksums.
 constexpr StateFile kStoredSecurity{.name = kSecurityFileName};
-
-Error private_file_error(const std::string& path) {
-  const int code = errno;
-  Error error = make_error(
-      code == ENOSPC || code == EDQUOT ? ErrorCode::kDiskFull : ErrorCode::kIo,
-      text("cannot create a file with mode 0600: {}", std::generic_category().message(code)));
-  error.sys_errno = code;
-  return std::move(error).at(path);
-}
-
-/// The I/O interface chooses a new file's owner but takes no mode. After a chmod, a user who had
-/// opened the file before could still read it, so a real file is created again.
-Status create_private(FileSystem& files, const std::string& path) {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
-  if (file->native_handle() < 0) return {};
-  struct stat model {};
-  if (::fstat(file->native_handle(), &model) != 0) return private_file_error(path);
-  ONCELOG_TRY(files.unlink(path));
-  ONCELOG_TRY_ASSIGN(const UniqueFd created,
-                     PathGuard().open(path, O_WRONLY | O_CREAT | O_EXCL, 0600,
-                                      "cannot create a file with mode 0600"));
-  if (model.st_uid != ::geteuid() && ::fchown(created.get(), model.st_uid, model.st_gid) != 0 &&
-      errno != EPERM)
-    return private_file_error(path);
-  return {};
-}
 
 }  // namespace
 
@@ -73,7 +40,7 @@ Result<std::optional<SecurityFile>> load_security_file(FileSystem& files,
 
 Status save_security_file(FileSystem& files, const std::string& data_dir,
                           std::string_view encoded) {
-  ONCELOG_TRY(create_private(files, kStoredSecurity.temporary_path_in(data_dir)));
+  ONCELOG_TRY(create_private_file(files, kStoredSecurity.temporary_path_in(data_dir)));
   ONCELOG_TRY(kStoredSecurity.save_encoded(files, data_dir, encoded));
   return has_security_marker(files, data_dir) ? Status() : create_security_marker(files, data_dir);
 }

@@ -6,9 +6,12 @@
 #include <utility>
 
 #include "oncelog/bucket_ownership.h"
+#include "oncelog/state_file.h"
 
 #include "index/text_files.h"
 #include "storage/internal/own_files.h"
+#include "storage/internal/private_files.h"
+#include "storage/segment/derived_file.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/log_copier.h"
 
@@ -19,6 +22,15 @@ Status copy_whole_file(FileSystem& files, const std::string& from, const std::st
   ONCELOG_TRY_ASSIGN(const auto file, files.open(from, OpenMode::kRead));
   ONCELOG_TRY_ASSIGN(const bool is_whole, copy_file_contents(*file, files, to));
   return is_whole ? Status{} : source_changed(from);
+}
+
+/// The file has keys, so its copy is private whatever the source's mode is.
+Status copy_security_file(FileSystem& files, const std::string& from, const std::string& to) {
+  constexpr StateFile kFile{.name = kSecurityFileName};
+  ONCELOG_TRY_ASSIGN(const auto bytes,
+                     read_whole_file(files, kFile.path_in(from), kFile.bytes_max));
+  ONCELOG_TRY(create_private_file(files, kFile.temporary_path_in(to)));
+  return kFile.save_encoded(files, to, {reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 Status copy_flat_directory(FileSystem& files, const std::string& from, const std::string& to) {
@@ -46,10 +58,13 @@ Status copy_directory_metadata(FileSystem& files, const std::string& from, const
     const std::string& name = entry.name;
     if (name == "__cluster_metadata-0") {
       ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
-    } else if (name == kTransactionGuard) {
-      if (!files.stat(to + '/' + name).ok()) ONCELOG_TRY(files.make_directory(to + '/' + name));
+    } else if (shows_interruption({&entry, 1})) {
+      const std::string guard = to + '/' + std::string(kTransactionGuard);
+      if (!files.stat(guard).ok()) ONCELOG_TRY(files.make_directory(guard));
     } else if (is_copied_with_data_dir(name)) {
-      ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
+      ONCELOG_TRY(name == kSecurityFileName
+                      ? copy_security_file(files, from, to)
+                      : copy_whole_file(files, from + '/' + name, to + '/' + name));
     }
   }
   return files.sync_directory(to);
@@ -85,9 +100,9 @@ Status DataDirCopy::begin() {
 }
 
 Status DataDirCopy::finish(const std::vector<MissingPartition>& missing) {
-  // With these entries, restoring the backup reports the same partitions as missing.
+  // With these entries, the same partitions count as lost in the copy, and do not open empty.
   for (const MissingPartition& partition : missing)
-    data_dir_->set_recovery_point(partition.name, 0);
+    data_dir_->set_recovery_point(partition.name, 1);
   ONCELOG_TRY(data_dir_->write());
   // This also makes the names of the partitions durable.
   for (std::size_t i = from_.size(); i-- > 0;)
