@@ -1,4 +1,4 @@
-// `groups`, the lag metric and the notice of `checkpoint`, on the store of a job.
+// `groups` and the lag metric, on the store of a job.
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -173,14 +173,6 @@ TEST_F(GroupsCommand, NamesTheCauseOfEachRefusal) {
   expect_refusal(reset, "__consumer_offsets-1 is missing");
   std::ofstream(data_ + "/oncelog.member").close();
   expect_refusal(reset, "cluster");
-}
-
-TEST_F(GroupsCommand, CheckpointWarnsOnlyOfARunningStore) {
-  const std::string command = "checkpoint " + data_ + ' ' + directory_.path();
-
-  EXPECT_NE(run_program(command + "/live").errors.find("Backend::back_up"), std::string::npos);
-  ASSERT_OK(backend_.close());
-  EXPECT_EQ(run_program(command + "/stopped").errors, "");
 }
 
 }  // namespace

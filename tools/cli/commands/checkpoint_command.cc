@@ -1,6 +1,7 @@
 // `oncelog checkpoint`: copies a partition or data directory, which may be in use.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "oncelog/partition_files.h"
 #include "oncelog/recorded_loss.h"
 
+#include "tools/cli/checkpoint/consistency_check.h"
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/links.h"
@@ -32,6 +34,7 @@ struct CheckpointArguments {
   std::string directory;
   std::string destination;
   bool hard_links = false;
+  bool allows_inconsistent = false;
   bool json = false;
 };
 
@@ -54,12 +57,6 @@ struct SourceLosses {
 Status print_source_notes(FileSystem& files, const PartitionListing& listing) {
   if (listing.partitions.empty()) return {};
   ONCELOG_TRY_ASSIGN(PartitionDirectory first, find_partition(files, listing.partitions.front()));
-  if (first.in_use && listing.is_data_dir) {
-    print_error(
-        "the source is in use, so its partitions are copied at different moments, and a job that "
-        "runs on the copy can duplicate or lose records; for a consistent copy, stop the source "
-        "or call Backend::back_up in its program");
-  }
   first.has_journal = false;  // the copy needs no replay
   print_notes(first);
   return {};
@@ -111,23 +108,12 @@ Status require_no_pending_deletion(FileSystem& files, const std::string& partiti
 
 /// A corrupt or lost file is so in the copy too, so that no broker starts on the copy without the
 /// ACLs.
-Status copy_security_file(FileSystem& files, const std::string& data_dir,
-                          const std::string& destination, bool& has_loss) {
-  const std::string path = text("{}/{}", data_dir, kSecurityFileName);
+bool report_security_fault(FileSystem& files, const std::string& data_dir) {
   const bool is_expected = has_security_marker(files, data_dir);
-  const Result<std::string> bytes = read_text(files, path);
-  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
-    if (!is_expected) return {};
-    print_error(lost_security_file(data_dir));
-    has_loss = true;
-    return create_security_marker(files, destination);
-  }
-  ONCELOG_TRY(bytes.status());
-  if (const Result<SecurityFile> contents = decode_security_file(*bytes, path); !contents.ok()) {
-    print_error(contents.error());
-    has_loss = true;
-  }
-  return save_security_file(files, destination, *bytes);
+  const Result<std::optional<SecurityFile>> stored = load_security_file(files, data_dir);
+  if (stored.ok() && (*stored || !is_expected)) return false;
+  print_error(stored.ok() ? lost_security_file(data_dir) : stored.error());
+  return true;
 }
 
 Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
@@ -143,6 +129,8 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
                               "start the broker, which copies a missing replica from its leader, "
                               "or add a replica with kafka-reassign-partitions.sh"));
   const Progress progress(text("copying {}", arguments.directory));
+  ConsistencyCheck consistency(*source_files, listing);
+  if (!arguments.allows_inconsistent) ONCELOG_TRY(consistency.before_copy());
   for (const std::string& path : listing.partitions) {
     const bool is_damaged = report_source_loss(*source_files, path);
     if (report_recorded_losses(io.files(), path) || is_damaged)
@@ -164,7 +152,9 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   ONCELOG_TRY_ASSIGN(
       DataDirectoryCopy copy,
       back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
-  ONCELOG_TRY(copy_security_file(io.files(), listing.data_dir, destination, losses.in_metadata));
+  if (!arguments.allows_inconsistent)
+    ONCELOG_TRY(consistency.after_copy(io.files(), destination, copy));
+  if (report_security_fault(io.files(), listing.data_dir)) losses.in_metadata = true;
   // The copy has the broker's identity, so it can take the original's place.
   if (is_member_directory(io.files(), listing.data_dir))
     ONCELOG_TRY(mark_member_directory(io.files(), destination));
@@ -283,8 +273,9 @@ void add_checkpoint(Cli& cli) {
   const auto arguments = std::make_shared<CheckpointArguments>();
   cli.add("checkpoint",
           "Make a durable copy of a partition or data directory.\n"
-          "A broker may be writing to the source, which is not modified, but the partitions\n"
-          "and group offsets are then copied at different moments. The copy is\n"
+          "A broker may be writing to the source, which is not modified. A whole data\n"
+          "directory that is in use is refused if it has transactions or group offsets,\n"
+          "because its partitions are copied at different moments. The copy is\n"
           "independent, and uses reflinks where possible. DEST is created if missing and\n"
           "must not be in use. To copy a whole data directory, DEST must be empty.\n"
           "Every batch is checked. Corruption, and any partition that the copy lacks, is\n"
@@ -294,6 +285,8 @@ void add_checkpoint(Cli& cli) {
       .path("DEST", arguments->destination, "destination data directory")
       .flag("--hard-links", arguments->hard_links,
             "hard-link sealed segments; a truncation by Kafka then affects both copies")
+      .flag("--allow-inconsistent", arguments->allows_inconsistent,
+            "copy such a directory anyway; a job on the copy can duplicate or lose records")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -1,0 +1,90 @@
+// Looks for transactions and group offsets only if the source is or was in use.
+#include "tools/cli/checkpoint/consistency_check.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "oncelog/inspect.h"
+
+#include "tools/common/metadata/restore_marker.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+bool is_transactional_producer(const ProducerInfo& producer) {
+  return producer.txn_first_offset != kNoOffset ||
+         producer.coordinator_epoch != kNoCoordinatorEpoch;
+}
+
+/// Why a partition must agree with others, if one must. The copy itself reports one that cannot be
+/// read. The coordinators may be in another data directory, so the producers count too.
+std::optional<std::string> find_dependency(FileSystem& files,
+                                           const std::vector<std::string>& partitions) {
+  for (const std::string& path : partitions) {
+    const Result<PartitionInspector> log = PartitionInspector::open(files, path);
+    if (!log.ok() || log->offsets().log_end == 0) continue;
+    const TopicPartition name = log->directory().name.value_or(TopicPartition());
+    if (name.topic == "__consumer_offsets") return text("{} has group offsets", to_string(name));
+    const Result<LogState> state = log->state();
+    if (name.topic == "__transaction_state" ||
+        (state.ok() && std::ranges::any_of(state->producers, is_transactional_producer)))
+      return text("{} has transactions", to_string(name));
+  }
+  return std::nullopt;
+}
+
+Error inconsistency_error(std::string_view use, const std::string& dependency) {
+  return make_error(
+      ErrorCode::kPolicyViolation,
+      text("the data directory {} and {}, so a job that runs on the copy could duplicate or lose "
+           "records; stop the source, or call Store::back_up in its program, or accept this with "
+           "--allow-inconsistent",
+           use, dependency));
+}
+
+}  // namespace
+
+/// Also true if that cannot be ruled out.
+bool ConsistencyCheck::may_be_in_use() const {
+  const Result<std::shared_ptr<File>> lock =
+      source_files_.open(source_.data_dir + "/.lock", OpenMode::kRead);
+  if (!lock.ok()) return lock.error().code != ErrorCode::kNotFound;
+  // It fails on a file system without locks, where no store can run.
+  const Result<bool> is_locked = (*lock)->is_locked();
+  return is_locked.ok() && *is_locked;
+}
+
+Status ConsistencyCheck::before_copy() {
+  ONCELOG_TRY_ASSIGN(const FileStat directory, source_files_.stat(source_.data_dir));
+  modified_ms_ = directory.modified_ms;
+  was_in_use_ = may_be_in_use();
+  if (!was_in_use_ || source_.partitions.size() < 2) return {};
+  const std::optional<std::string> dependency = find_dependency(source_files_, source_.partitions);
+  if (!dependency) return {};
+  return inconsistency_error("is in use", *dependency).at(source_.data_dir);
+}
+
+Status ConsistencyCheck::after_copy(FileSystem& files, const std::string& destination,
+                                    const DataDirectoryCopy& copy) const {
+  if (copy.partitions.size() < 2) return {};
+  const Result<FileStat> directory = source_files_.stat(source_.data_dir);
+  if (!was_in_use_ && !may_be_in_use() && directory.ok() && directory->modified_ms == modified_ms_)
+    return {};
+  std::vector<std::string> copied;
+  copied.reserve(copy.partitions.size());
+  for (const PartitionCopy& partition : copy.partitions)
+    copied.push_back(partition.path);
+  const std::optional<std::string> dependency = find_dependency(files, copied);
+  if (!dependency) return {};
+  ONCELOG_TRY(files.open(restore_marker_path(destination), OpenMode::kCreate).status());
+  ONCELOG_TRY(files.sync_directory(destination));
+  Error error = inconsistency_error("was used during the copy", *dependency).at(source_.data_dir);
+  error.message += text(". Delete the copy {}, which does not open", destination);
+  return error;
+}
+
+}  // namespace oncelog::tools
