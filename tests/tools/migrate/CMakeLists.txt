@@ -3,6 +3,8 @@ if(ONCELOG_BUILD_TOOLS)
     checkpoint_test.cc
     completeness_test.cc
     compression_test.cc
+    live_checkpoint_test.cc
+    retention_test.cc
     rules_test.cc
     source_test.cc)
   target_link_libraries(oncelog_migrate_tests PRIVATE oncelog_tools oncelog_test_support)

@@ -182,6 +182,8 @@ TEST_F(MigrationSource, RejectsWrongUsage) {
   expect_failure("migrate @data/t-0 --to-files @out", 2, "not a data directory");
   expect_failure("migrate @data --to-files @out --topic typo", 2, "no topic of the source matches");
   expect_failure("migrate @data --to-files @out --topic-config x", 2, "NAME=VALUE");
+  expect_failure("migrate @data --to-files @out --transactions", 2, "need --to");
+  run("migrate @data --to-files @out --no-transactions --dry-run");
   expect_failure("migrate @data -X isolation.level=read_uncommitted", 2, "cannot be overridden");
 }
 

@@ -77,9 +77,9 @@ Status check_migration_output(FileSystem& files, const MigrateArguments& argumen
   if (by_files != arguments.target.connection.brokers.empty())
     return make_error(ErrorCode::kInvalidArgument, "give either --to or --to-files");
   if (by_files && (arguments.replication_factor || !arguments.properties.empty() ||
-                   !arguments.config_file.empty() || arguments.target.no_transactions))
+                   !arguments.config_file.empty() || arguments.target.transactions))
     return make_error(ErrorCode::kInvalidArgument,
-                      "--replication-factor, -X, --client-config and --no-transactions need --to");
+                      "--replication-factor, -X, --client-config and --transactions need --to");
   const std::string output =
       absolute_path(by_files ? arguments.to_files : arguments.target.offset_map);
   std::error_code error;
@@ -127,7 +127,7 @@ Json migration_json(const migrate::Source& source, const migrate::MigrationResul
 }
 
 void print_migration(const MigrateArguments& arguments, const migrate::Source& source,
-                     const migrate::MigrationResult& result, bool is_complete) {
+                     const migrate::MigrationResult& result, const migrate::Findings& findings) {
   std::int64_t earlier = -result.copied_records;
   for (const migrate::SourceTopic& topic : source.topics) {
     std::string config;
@@ -145,8 +145,9 @@ void print_migration(const MigrateArguments& arguments, const migrate::Source& s
     print_line("dry run: would copy {}; nothing was changed", records);
   } else if (arguments.to_files.empty()) {
     print_line("copied {}; {}", records,
-               is_complete ? "the migration is complete and verified"
-                           : "the copy is verified, but may be incomplete: see the notes");
+               findings.complete ? "the migration is complete and verified"
+                                 : "the copy is verified, but may be incomplete: see the notes");
+    if (findings.needs_read_committed) print_line("consumers need isolation.level=read_committed");
     if (result.compared) print_line("offset map: {}", arguments.target.offset_map);
   } else {
     print_line("prepared {} in {}", records, arguments.to_files);
@@ -184,15 +185,11 @@ Result<Json> run_migration(const MigrateArguments& arguments, migrate::Findings&
       ONCELOG_TRY(migrate::export_files(io->files(), *source, absolute_path(arguments.to_files),
                                         io->clock().wall_ms()));
   }
-  if (findings.resumed) {
-    findings.notes.emplace_back(
-        "an interrupted run may have left aborted records in the target; consumers must use "
-        "isolation.level=read_committed to skip them");
-  }
   print_new_notes(findings, printed_notes);
-  if (!arguments.json) print_migration(arguments, *source, result, findings.complete);
+  if (!arguments.json) print_migration(arguments, *source, result, findings);
   Json report = migration_json(*source, result);
   report.set("complete", findings.complete);
+  report.set("needsReadCommitted", findings.needs_read_committed);
   return report;
 }
 
@@ -222,8 +219,9 @@ void add_migrate(Cli& cli) {
   migrate::TargetOptions& target = arguments->target;
   cli.add("migrate",
           "Move a stopped data directory into a Kafka cluster.\n"
-          "Creates the topics, copies committed records exactly once, compares them, and\n"
-          "translates group offsets. After an interruption, run the same command again.\n"
+          "Creates the topics with the source's retention, copies committed records exactly\n"
+          "once, compares them, and translates group offsets. After an interruption, run\n"
+          "the same command again, but never two at once.\n"
           "The source is never modified. --to needs librdkafka.",
           "oncelog migrate data --to kafka1:9092 --replication-factor 3")
       .paths("DIR", arguments->directories, "data directories of one broker or cluster")
@@ -239,11 +237,11 @@ void add_migrate(Cli& cli) {
       .texts("-X,--property", arguments->properties, "a librdkafka property NAME=VALUE; repeatable")
       .text("--client-config", arguments->config_file, "a file of librdkafka properties")
       .text("--offset-map", target.offset_map, "directory for the mapping from old to new offsets")
-      .text("--id", target.id, "transactional id, and the group that stores the progress")
+      .text("--id", target.id, "the group that stores the progress, and the transactional id")
       .number("--transaction-bytes", target.transaction_bytes,
-              "commit after this many bytes, even within a partition", 1)
-      .flag("--no-transactions", target.no_transactions,
-            "write no transaction markers, so that a search by time in the target is exact")
+              "commit the progress after this many bytes, even within a partition", 1)
+      .flag("--transactions,!--no-transactions", target.transactions,
+            "copy in transactions, which fences other runs; consumers then need read_committed")
       .seconds("--timeout", arguments->timeout_ms, "how long to wait for each request", 1000,
                300'000)
       .flag("--skip-undecided", source.skip_undecided,

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,7 +12,7 @@
 #include "tools/cli/migrate/group_checks.h"
 #include "tools/cli/migrate/read_back.h"
 #include "tools/cli/migrate/target_checks.h"
-#include "tools/cli/migrate/target_writer.h"
+#include "tools/cli/migrate/target_clients.h"
 #include "tools/cli/migrate/topic_rules.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
@@ -37,17 +36,35 @@ std::string map_file_name(const TopicPartition& partition, bool is_finished) {
   return is_finished ? stem : stem.substr(stem.size() - kStemBytesMax) + ".tmp";
 }
 
+/// REQUIRES: there is one.
+std::string partitions_text(const std::vector<TopicPartition>& partitions) {
+  const std::string first = to_string(partitions.front());
+  if (partitions.size() == 1) return first;
+  return text("{} and {}", first, count_text(partitions.size() - 1, "other partition"));
+}
+
 void note_markers(const std::vector<TopicPartition>& partitions, Findings& findings) {
   if (partitions.empty()) return;
-  const std::string others =
-      partitions.size() == 1
-          ? ""
-          : text(" and {}", count_text(partitions.size() - 1, "other partition"));
   findings.note_once(text(
-      "in {}{}, transaction markers with the time of the migration precede records, so a search by "
+      "in {}, transaction markers with the time of the migration precede records, so a search by "
       "time (offsetsForTimes) can return an offset that is too early; a migration into new topics "
-      "with --no-transactions avoids that",
-      to_string(partitions.front()), others));
+      "without --transactions avoids that",
+      partitions_text(partitions)));
+}
+
+void note_transactions(const TargetPlan& plan, Findings& findings) {
+  std::vector<TopicPartition> partitions;
+  for (const PlannedTopic& topic : plan.topics) {
+    for (const PlannedPartition& partition : topic.partitions) {
+      if (partition.progress.transactional) partitions.push_back(partition.log->name);
+    }
+  }
+  if (partitions.empty()) return;
+  findings.needs_read_committed = true;
+  findings.note_once(
+      text("the copy of {} uses transactions, and an interruption leaves aborted records in the "
+           "target; consumers must use isolation.level=read_committed to skip them",
+           partitions_text(partitions)));
 }
 
 /// One try at all remaining steps, with clients of its own.
@@ -75,7 +92,7 @@ class Attempt {
     ONCELOG_TRY(timed(result_.compare_ms, [&] { return compare(groups); }));
     const Progress progress("setting group offsets");
     for (const auto& [group, offsets] : groups)
-      ONCELOG_TRY(groups_->commit(group, offsets));
+      ONCELOG_TRY(clients_.groups().commit(group, offsets));
     return finish();
   }
 
@@ -108,27 +125,11 @@ class Attempt {
   }
 
   Status connect(std::int64_t window_bytes_max) {
-    const Connection& connection = options_.connection;
-    ONCELOG_TRY_ASSIGN(admin_, Client::open(RD_KAFKA_PRODUCER, connection, {}));
+    ONCELOG_TRY_ASSIGN(admin_, Client::open(RD_KAFKA_PRODUCER, options_.connection, {}));
     ONCELOG_TRY_ASSIGN(plan_, describe_target(*admin_, source_, options_));
-    const ClusterLimits& limits = plan_.limits;
-    groups_ = std::make_unique<TargetGroups>(connection, options_.id,
-                                             !options_.dry_run && !options_.no_transactions,
-                                             limits.offsets_batch_bytes);
-    const ProducerOptions producer{options_.no_transactions ? "" : options_.id,
-                                   batch_bytes_for(plan_), limits.transaction_timeout_ms};
-    if (options_.dry_run) {
-      ONCELOG_TRY(findings_.refuse_unless(probe_producer(connection, producer)));
-    } else {
-      const WriterOptions writer{producer, options_.id, options_.transaction_bytes,
-                                 limits.offsets_batch_bytes, window_bytes_max};
-      ONCELOG_TRY_ASSIGN(writer_, TargetWriter::open(connection, writer, *groups_));
-    }
-    ONCELOG_TRY(load_progress(*groups_, options_, plan_));
-    ONCELOG_TRY_ASSIGN(
-        reader_, TargetReader::open(connection,
-                                    kRecordOverheadBytes + unverified().key_and_headers_bytes_max,
-                                    !options_.no_transactions));
+    ONCELOG_TRY(clients_.connect(batch_bytes_for(plan_), window_bytes_max, findings_));
+    for (PlannedTopic& topic : plan_.topics)
+      topic.add_missing_retention(plan_.limits.topic_defaults);
     return {};
   }
 
@@ -137,14 +138,15 @@ class Attempt {
     check_names(plan_, findings_);
     for (PlannedTopic& topic : plan_.topics) {
       ONCELOG_TRY(check_limits(topic, plan_.limits, options_, now, findings_));
-      ONCELOG_TRY(check_permissions(*admin_, *groups_, topic, options_, now, findings_));
-      if (topic.existing_partitions > 0)
-        ONCELOG_TRY(check_contents(*reader_, topic, options_, findings_));
+      ONCELOG_TRY(check_permissions(*admin_, clients_.groups(), topic, options_, now, findings_));
+      if (topic.existing_partitions > 0) ONCELOG_TRY(check_contents(clients_, topic, findings_));
     }
     remaining_records_ = 0;
     for (const PlannedPartition* const partition : in_phase(Phase::kCopying))
       remaining_records_ += partition->log->committed.records - partition->progress.records;
-    ONCELOG_TRY(check_groups(*groups_, plan_.groups_to_set(source_), plan_.limits, findings_));
+    ONCELOG_TRY(
+        check_groups(clients_.groups(), plan_.groups_to_set(source_), plan_.limits, findings_));
+    note_transactions(plan_, findings_);
     return findings_.verdict();
   }
 
@@ -154,11 +156,11 @@ class Attempt {
           "the brokers' configuration cannot be read, so their limits may refuse the migration "
           "later; grant DescribeConfigs on the cluster to check them now");
     }
-    if (options_.no_transactions) return;
     std::vector<TopicPartition> split;
     for (const PlannedPartition* const partition : in_phase(Phase::kCopying)) {
       const RecordStatistics& total = partition->log->committed;
-      if (total.records == partition->progress.records) continue;
+      if (!partition->progress.transactional || total.records == partition->progress.records)
+        continue;
       if (partition->has_markers || total.bytes > options_.transaction_bytes.value_or(INT64_MAX))
         split.push_back(partition->log->name);
     }
@@ -181,8 +183,9 @@ class Attempt {
         return {};
       }));
       ONCELOG_TRY(check_limits(topic, plan_.limits, options_, io_.clock().wall_ms(), findings_));
+      // These wait for the leaders.
       for (const PlannedPartition& partition : topic.partitions)
-        ONCELOG_TRY(reader_->range_of(partition.log->name));  // waits for the leader
+        ONCELOG_TRY(clients_.reader_of(partition).range_of(partition.log->name));
     }
     ONCELOG_TRY(findings_.verdict());
     if (batch_bytes_for(plan_) < batch_bytes)
@@ -198,15 +201,15 @@ class Attempt {
       if (!topic.has_phase(Phase::kCopying)) continue;
       const Properties& overrides = changes[topic.source->name] =
           topic.protection(io_.clock().wall_ms());
-      if (overrides.empty() && !options_.no_transactions) continue;
       const Properties restore = topic.settings_to_restore(overrides);
       for (PlannedPartition& partition : topic.partitions) {
         if (partition.progress.phase != Phase::kCopying) continue;
+        if (overrides.empty() && partition.progress.transactional) continue;
         partition.progress.restore = restore;
-        ONCELOG_TRY(writer_->select(partition.log->name, partition.progress));
+        ONCELOG_TRY(clients_.select(partition));
       }
     }
-    ONCELOG_TRY(writer_->commit());
+    ONCELOG_TRY(clients_.commit());
     for (const auto& [topic, overrides] : changes)
       ONCELOG_TRY(alter_topic(*admin_, topic, overrides));
     return {};
@@ -220,7 +223,7 @@ class Attempt {
           ONCELOG_TRY(copy_log(partition, topic.compression, progress));
       }
     }
-    return writer_->commit();
+    return clients_.commit();
   }
 
   Status copy_log(PlannedPartition& partition, Compression compression, Progress& progress) {
@@ -229,11 +232,11 @@ class Attempt {
       progress.advance(total.bytes / total.records * partition.progress.records);
     if (partition.progress.records == total.records) return {};
     CommittedRecords records(*partition.log, partition.progress.source_end);
-    ONCELOG_TRY(writer_->select(partition.log->name, partition.progress, partition.has_markers));
+    ONCELOG_TRY(clients_.select(partition, partition.has_markers));
     while (true) {
       ONCELOG_TRY_ASSIGN(const RecordView* const record, records.next());
       if (record == nullptr) return {};
-      ONCELOG_TRY(writer_->send(*record, compression));
+      ONCELOG_TRY(clients_.send(*record, compression));
       progress.advance(record_bytes(*record));
     }
   }
@@ -256,8 +259,8 @@ class Attempt {
           text("{}/{}", options_.offset_map, map_file_name(log.name, false));
       ONCELOG_TRY_ASSIGN(OffsetMap map, OffsetMap::create(io_.files(), unfinished,
                                                           std::move(positions[log.name])));
-      ONCELOG_TRY_ASSIGN(const bool has_markers,
-                         read_back(*reader_, log, partition->progress, map, progress));
+      ONCELOG_TRY_ASSIGN(const bool has_markers, read_back(clients_.reader_of(*partition), log,
+                                                           partition->progress, map, progress));
       if (has_markers) split.push_back(log.name);
       ONCELOG_TRY(io_.files().rename(
           unfinished, text("{}/{}", options_.offset_map, map_file_name(log.name, true))));
@@ -280,9 +283,9 @@ class Attempt {
       if (from == Phase::kVerified) progress.restore.clear();
       progress.groups_fingerprint = partition->groups_fingerprint;
       progress.phase = progress.restore.empty() ? Phase::kDone : Phase::kVerified;
-      ONCELOG_TRY(writer_->select(partition->log->name, progress));
+      ONCELOG_TRY(clients_.select(*partition));
     }
-    return writer_->commit();
+    return clients_.commit();
   }
 
   Io& io_;
@@ -291,11 +294,9 @@ class Attempt {
   Findings& findings_;
   MigrationResult& result_;
   std::int64_t remaining_records_ = -1;
-  TargetPlan plan_;  // outlives the writer, which updates its progress
+  TargetPlan plan_;
   std::optional<Client> admin_;
-  std::optional<TargetReader> reader_;
-  std::unique_ptr<TargetGroups> groups_;
-  std::unique_ptr<TargetWriter> writer_;
+  TargetClients clients_{options_, plan_};
 };
 
 Status check_id_is_unused(const Source& source, const std::string& id) {

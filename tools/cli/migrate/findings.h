@@ -13,7 +13,8 @@ namespace oncelog::tools::migrate {
 struct Findings {
   std::vector<std::string> refusals;
   std::vector<std::string> notes;
-  bool resumed = false;  ///< the target may hold aborted records of an interrupted run
+  /// The target may hold aborted records of an interrupted run.
+  bool needs_read_committed = false;
   bool complete = true;  ///< false if a note says that records or offsets may be missing
 
   /// For a step that can be repeated.

@@ -28,8 +28,8 @@ struct PartitionProgress {
   Offset target_end = 0;
   /// Of the source's group offsets for this partition, once they are set; 0 before that.
   std::int64_t groups_fingerprint = 0;
-  /// False with --no-transactions. The target may then be ahead of the stored progress.
-  bool transactional = true;
+  /// Without transactions, the target may be ahead of the stored progress.
+  bool transactional = false;
   Properties restore;  ///< the topic's overrides before the copy; an empty value: none
 };
 

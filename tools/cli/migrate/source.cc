@@ -13,6 +13,7 @@
 
 #include "oncelog/internal_topics.h"
 
+#include "tools/cli/migrate/source_retention.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::migrate {
@@ -89,11 +90,16 @@ class SourceReader {
     for (const auto& [name, entry] : directories_.topics().entries) {
       if (!is_selected(name)) continue;
       SourceTopic topic{name, entry.partitions, !entry.adopted, {}, {}, {}};
-      ONCELOG_TRY_ASSIGN(topic.config, config_of(name, entry));
+      ONCELOG_TRY_ASSIGN(const Properties given, given_config(name));
       ONCELOG_TRY_ASSIGN(topic.logs, read_logs(name, entry));
+      topic.config = config_of(topic, entry, given);
       for (const SourceLog& log : topic.logs) {
         topic.committed.add(log.committed);
-        check_gaps(log, entry);
+        if (!has_cleanup_policy(topic.config, "compact")) check_gaps(log, entry);
+      }
+      for (const auto& [setting, value] : given) {
+        topic.config[setting] = value;
+        if (value.empty()) topic.config.erase(setting);
       }
       if (!topic.logs.empty()) out.topics.push_back(std::move(topic));
     }
@@ -128,26 +134,39 @@ class SourceReader {
 
   void report_loss(const std::string& loss) { incomplete(loss, "restore the records"); }
 
-  Result<Properties> config_of(const std::string& topic, const TopicEntry& entry) {
-    Properties config;
+  /// The source's settings. A value that is `given` will replace them, and so needs no note.
+  Properties config_of(const SourceTopic& topic, const TopicEntry& entry, const Properties& given) {
+    DefaultRetention defaults = default_retention_of(entry, topic.logs);
+    std::string assumed;
+    for (const std::string& name : defaults.assumed) {
+      if (!given.contains(name))
+        assumed += text("{}{}={}", assumed.empty() ? "" : ", ", name, defaults.values.at(name));
+    }
+    if (!assumed.empty()) {
+      findings_.notes.push_back(
+          text("{}: the source does not record its broker's defaults; keeping records with {}, "
+               "unless you give --topic-config",
+               topic.name, assumed));
+    }
+    if (entry.adopted) {
+      findings_.notes.push_back(
+          text("{}: the source does not record its partition count; assuming {}", topic.name,
+               count_text(entry.partitions, "partition")));
+    }
+    Properties config = std::move(defaults.values);
     for (const auto& [name, value] : entry.config) {
       if (is_unportable(name)) {
-        findings_.notes.push_back(text("{}: {}={} is not copied", topic, name, value));
+        findings_.notes.push_back(text("{}: {}={} is not copied", topic.name, name, value));
       } else {
         config[name] = value;
       }
     }
-    if (entry.adopted || entry.defaults == SettingsDefaults::kLibrary) {
-      const bool is_known =
-          config.contains("cleanup.policy") &&
-          (config.contains("retention.ms") || !has_cleanup_policy(config, "delete"));
-      findings_.notes.push_back(text(
-          "{}: the source does not record its {}; assuming {}{}", topic,
-          is_known ? "partition count" : "configuration", count_text(entry.partitions, "partition"),
-          is_known || config.contains("retention.ms") ? "" : " and unlimited retention"));
-      config.insert(
-          {{"retention.ms", "-1"}, {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}});
-    }
+    return config;
+  }
+
+  /// The values of --topic-config for this topic.
+  Result<Properties> given_config(const std::string& topic) const {
+    Properties config;
     for (const std::string& setting : options_.topic_config) {
       const auto parsed = parse_property(setting);
       if (!parsed.ok())
@@ -160,7 +179,6 @@ class SourceReader {
         name.erase(0, colon + 1);
       }
       config[name] = parsed->second;
-      if (parsed->second.empty()) config.erase(name);
     }
     return config;
   }
@@ -242,7 +260,7 @@ class SourceReader {
   }
 
   void check_gaps(const SourceLog& log, const TopicEntry& entry) {
-    if (!log.first_gap || has_cleanup_policy(entry.config, "compact")) return;
+    if (!log.first_gap) return;
     const std::string cause =
         text("{} has no batch at offset {}: either it was once compacted, or a segment is missing",
              to_string(log.name), *log.first_gap);

@@ -79,26 +79,19 @@ Result<TargetReader::Range> settled_range(const TargetReader& reader, const Topi
 }
 
 /// Empty if an earlier run's progress applies to this run.
-std::string conflict_with_progress(const PlannedPartition& partition,
-                                   const TargetOptions& options) {
+std::string conflict_with_progress(const PlannedPartition& partition) {
   const PartitionProgress& progress = partition.progress;
   if (progress.fingerprint != partition.log->fingerprint)
     return "the target was migrated from a different source, or the source has changed since";
-  if (progress.phase != Phase::kCopying) {
-    // Release 0.1.1 did not store this fingerprint.
-    const bool is_same = progress.groups_fingerprint == 0 ||
-                         progress.groups_fingerprint == partition.groups_fingerprint;
-    return is_same ? "" : "the source's group offsets differ from those that an earlier run set";
-  }
-  if (progress.transactional != options.no_transactions) return "";
-  return text("the migration was started {} --no-transactions and must continue that way",
-              progress.transactional ? "without" : "with");
+  // Release 0.1.1 did not store this fingerprint.
+  const bool is_same = progress.phase == Phase::kCopying || progress.groups_fingerprint == 0 ||
+                       progress.groups_fingerprint == partition.groups_fingerprint;
+  return is_same ? "" : "the source's group offsets differ from those that an earlier run set";
 }
 
 /// Errors: kAlreadyExists if the partition cannot be migrated into the target.
-Status check_partition(const TargetReader& reader, PlannedPartition& partition,
-                       const TargetOptions& options) {
-  if (std::string conflict = conflict_with_progress(partition, options); !conflict.empty())
+Status check_partition(const TargetReader& reader, PlannedPartition& partition) {
+  if (std::string conflict = conflict_with_progress(partition); !conflict.empty())
     return make_error(ErrorCode::kAlreadyExists, std::move(conflict));
   const TopicPartition& name = partition.log->name;
   PartitionProgress& progress = partition.progress;
@@ -149,6 +142,12 @@ Status check_limits(PlannedTopic& topic, const ClusterLimits& limits, const Targ
   }
   if (logs.empty()) return {};
   check_progress_fits(topic, limits, options, now, findings);
+  for (const auto& [name, value] : topic.missing_retention) {
+    findings.note_once(
+        text("{}: the existing topic gets {}={}, because the cluster's default keeps fewer records "
+             "than the source",
+             topic.source->name, name, value));
+  }
   const std::int64_t in_sync = integer_of(topic.config.overrides, "min.insync.replicas", 1);
   if (!exists && options.replication_factor > 0 && in_sync > options.replication_factor) {
     findings.refusals.push_back(
@@ -169,8 +168,7 @@ Status check_limits(PlannedTopic& topic, const ClusterLimits& limits, const Targ
   return {};
 }
 
-Status check_contents(const TargetReader& reader, PlannedTopic& topic, const TargetOptions& options,
-                      Findings& findings) {
+Status check_contents(const TargetClients& clients, PlannedTopic& topic, Findings& findings) {
   const SourceTopic& source = *topic.source;
   if (topic.existing_partitions < source.partitions ||
       (topic.existing_partitions > source.partitions && source.partitions_known &&
@@ -181,8 +179,7 @@ Status check_contents(const TargetReader& reader, PlannedTopic& topic, const Tar
     return {};
   }
   for (PlannedPartition& partition : topic.partitions) {
-    Status usable = check_partition(reader, partition, options);
-    findings.resumed = findings.resumed || partition.has_markers;
+    Status usable = check_partition(clients.reader_of(partition), partition);
     if (usable.ok()) continue;
     if (usable.error().code != ErrorCode::kAlreadyExists) return usable;
     findings.refusals.push_back(

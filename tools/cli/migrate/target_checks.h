@@ -3,8 +3,8 @@
 // Each adds its refusals to `findings`, and fails only if it cannot be completed.
 #pragma once
 
+#include "tools/cli/migrate/target_clients.h"
 #include "tools/cli/migrate/target_plan.h"
-#include "tools/cli/migrate/target_reader.h"
 
 namespace oncelog::tools::migrate {
 
@@ -13,8 +13,7 @@ Status check_limits(PlannedTopic& topic, const ClusterLimits& limits, const Targ
                     TimestampMs now, Findings& findings);
 /// Refuses an existing topic unless it holds exactly what its progress says. Without transactions,
 /// the progress is first advanced over the source's next records.
-Status check_contents(const TargetReader& reader, PlannedTopic& topic, const TargetOptions& options,
-                      Findings& findings);
+Status check_contents(const TargetClients& clients, PlannedTopic& topic, Findings& findings);
 /// Refuses a topic that the cluster would not let the migration create, configure or read.
 Status check_permissions(const Client& admin, TargetGroups& groups, const PlannedTopic& topic,
                          const TargetOptions& options, TimestampMs now, Findings& findings);

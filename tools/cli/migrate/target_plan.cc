@@ -42,12 +42,31 @@ NewTopic PlannedTopic::creation(const TargetOptions& options) const {
   return {source->name, source->partitions, options.replication_factor, source->config};
 }
 
+void PlannedTopic::add_missing_retention(const Properties& defaults) {
+  if (existing_partitions == 0 || !has_phase(Phase::kCopying) ||
+      !has_cleanup_policy(config.effective, "delete"))
+    return;
+  const Properties suspended = settings_to_restore();
+  for (const std::string name : {"retention.bytes", "retention.ms"}) {
+    const bool is_suspended = suspended.contains(name);
+    const bool is_own = !value_of(is_suspended ? suspended : config.overrides, name).empty();
+    if (is_own || !source->config.contains(name)) continue;
+    const std::int64_t limit = integer_of(is_suspended ? defaults : config.effective, name, 0);
+    const std::int64_t wanted =
+        has_cleanup_policy(source->config, "delete") ? integer_of(source->config, name, -1) : -1;
+    if (limit >= 0 && (wanted < 0 || wanted > limit))
+      config.effective[name] = missing_retention[name] = std::to_string(wanted);
+  }
+}
+
 Properties PlannedTopic::protection(TimestampMs now) const {
-  return overrides_during_copy(config.effective, source->committed, now);
+  Properties out = overrides_during_copy(config.effective, source->committed, now);
+  out.insert(missing_retention.begin(), missing_retention.end());
+  return out;
 }
 
 Properties PlannedTopic::settings_to_restore(const Properties& protection) const {
-  Properties out;
+  Properties out = missing_retention;
   for (const PlannedPartition& partition : partitions) {
     if (partition.progress.phase != Phase::kDone)
       out.insert(partition.progress.restore.begin(), partition.progress.restore.end());
@@ -88,7 +107,7 @@ Result<TargetPlan> describe_target(const Client& admin, const Source& source,
       PlannedPartition& partition = planned.partitions.emplace_back();
       partition.log = &log;
       partition.progress.fingerprint = log.fingerprint;
-      partition.progress.transactional = !options.no_transactions;
+      partition.progress.transactional = options.transactions;
       partition.groups_fingerprint = static_cast<std::int64_t>((hashes[log.name] >> 1U) | 1U);
     }
     if (const auto found = layout.leaders.find(topic.name); found != layout.leaders.end()) {

@@ -21,7 +21,7 @@ struct TargetOptions {
   std::string offset_map = "offset-map";
   int replication_factor = -1;
   std::optional<std::int64_t> transaction_bytes;  ///< commit even within a partition
-  bool no_transactions = false;
+  bool transactions = false;  ///< for the partitions that no earlier run has begun
   bool allow_zero_timestamps = false;
   bool dry_run = false;
 };
@@ -38,12 +38,16 @@ struct PlannedTopic {
   const SourceTopic* source = nullptr;
   std::int64_t existing_partitions = 0;  ///< 0 if the topic must be created
   DescribedConfig config;                ///< predicted until the topic exists
+  Properties missing_retention;  ///< overrides that the existing topic gets; part of `config`
   Compression compression;
   std::vector<PlannedPartition> partitions;
 
   bool has_phase(Phase phase) const;
   NewTopic creation(const TargetOptions& options) const;
-  /// The settings to suspend until the records have been compared.
+  /// Sets `missing_retention` to the source's limits that exceed the cluster's `defaults`, where an
+  /// existing topic follows those. Call it once the progress is final.
+  void add_missing_retention(const Properties& defaults);
+  /// The settings to suspend until the records have been compared, and `missing_retention`.
   Properties protection(TimestampMs now) const;
   /// The overrides to restore afterwards, if `protection` is applied now.
   Properties settings_to_restore(const Properties& protection = {}) const;

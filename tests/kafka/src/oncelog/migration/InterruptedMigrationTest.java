@@ -48,7 +48,7 @@ class InterruptedMigrationTest {
     Kafka second = first.addBroker(2, box.path("kafka2"));
     Kafka.startAll(first, second);
     var arguments = List.of("data", "--to", first.address(), "--replication-factor", 2,
-        "--transaction-bytes", TOTAL_BYTES / 40);
+        "--transactions", "--transaction-bytes", TOTAL_BYTES / 40);
 
     for (int kill = 1; kill <= KILLS; kill++) {
       Child run = startMeasured(arguments);
@@ -102,8 +102,8 @@ class InterruptedMigrationTest {
     Sources.append(box.path("data/big-0"),
         MemoryRecords.withRecords(0, Compression.NONE, 0, Sources.records(values)));
     Kafka kafka = new Kafka(box, box.path("kafka"), "broker.session.timeout.ms=60000").start();
-    Child run = startMeasured(
-        List.of("data", "--to", kafka.address(), "--transaction-bytes", 1, "--timeout", 5));
+    Child run = startMeasured(List.of("data", "--to", kafka.address(), "--transactions",
+        "--transaction-bytes", 1, "--timeout", 5));
     awaitBytes(kafka, run, 500);
 
     box.run("sh", "-c", "kill -STOP " + kafka.process().pid()).ok();

@@ -103,8 +103,29 @@ class MigrateTest {
     migrate("fields").ok();
 
     assertTrue(expected.equals(contents(cluster, "fields")), "the records differ");
-    assertEquals(Map.of("message.timestamp.type", "LogAppendTime", "max.message.bytes", "3000000"),
+    assertEquals(Map.of("message.timestamp.type", "LogAppendTime", "max.message.bytes", "3000000",
+            "cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1"),
         overrides("fields"));
+  }
+
+  @Test
+  void carriesTheBrokersRetentionIntoNewAndExistingTopics() throws Exception {
+    Serve source =
+        new Serve(BOX, BOX.path("yearly"), "--override", "log.retention.hours=8760").start();
+    for (String topic : List.of("created", "prepared", "chosen")) {
+      source.clients().createTopic(topic, 1);
+      source.clients().produce(topic, "a");
+    }
+    source.clients().close();
+    source.stop();
+    cluster.createTopic("prepared", 1);
+    cluster.createTopic("chosen", 1, "retention.ms=999999999");
+
+    migrate("yearly").ok();
+
+    assertEquals("31536000000", overrides("created").get("retention.ms"));
+    assertEquals(Map.of("retention.ms", "31536000000"), overrides("prepared"));
+    assertEquals(Map.of("retention.ms", "999999999"), overrides("chosen"));
   }
 
   @Test
@@ -123,7 +144,8 @@ class MigrateTest {
     source.clients().close();
     source.stop();
     cluster.createTopic("gaps", 1, "cleanup.policy=compact", "max.compaction.lag.ms=1");
-    var arguments = List.of("gaps", "--partial", "--transaction-bytes", "1", "--json");
+    var arguments = List.of("gaps", "--partial", "--transactions", "--transaction-bytes", "1",
+        "--json");
     try (var member = cluster.consumer("group.id=at3")) {
       member.subscribe(List.of("gaps"));
       Wait.until("an assignment",
@@ -160,7 +182,7 @@ class MigrateTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"timed, --timeout=60, 101", "unmarked, --no-transactions, 100"})
+  @CsvSource({"timed, --transactions, 101", "unmarked, --timeout=60, 100"})
   void aSearchByTimeFindsTheSameRecord(String topic, String option, long end) throws Exception {
     long first = System.currentTimeMillis() - 1_000_000;
     for (int index = 0; index < 100; index++) {

@@ -61,7 +61,7 @@ class MigrationFaultsTest {
   void repeatsAnAbortedTransaction(ApiKeys api, int number, Errors error) throws Exception {
     proxy.fail(api, number, error);
 
-    String messages = migrate().ok().err();
+    String messages = migrate("--transactions").ok().err();
 
     assertEquals(VALUES, target.clients().values("t"));
     assertTrue(messages.contains("read_committed") && messages.contains("by time"), messages);
@@ -71,7 +71,7 @@ class MigrationFaultsTest {
   void resumesACommitThatTimedOut() throws Exception {
     proxy.delay(ApiKeys.END_TXN, 1, Duration.ofMillis(3300));
 
-    String messages = migrate("--timeout=3").ok().err();
+    String messages = migrate("--transactions", "--timeout=3").ok().err();
 
     assertEquals(VALUES, target.clients().values("t"));
     assertFalse(messages.contains("cannot commit"), messages);
@@ -83,10 +83,26 @@ class MigrationFaultsTest {
   void stopsIfARetryCannotHelp(ApiKeys api, Errors error, String cause) throws Exception {
     proxy.fail(api, 1, error);
 
-    Outcome outcome = migrate();
+    Outcome outcome = migrate("--transactions");
 
     assertEquals(2, outcome.status());
     assertTrue(outcome.err().contains(cause) && !outcome.err().contains("retrying"), outcome.err());
+  }
+
+  /** The first run leaves an open transaction, and has stored no progress. */
+  @Test
+  void continuesInTransactionsOnlyThePartitionThatWasBegunInOne() throws Exception {
+    Sources.append(box.path("data/u-0"),
+        MemoryRecords.withRecords(0, Compression.NONE, 0, Sources.records("a")));
+    proxy.fail(ApiKeys.END_TXN, 1, Errors.INVALID_PRODUCER_EPOCH);
+    assertEquals(2, migrate("--transactions", "--topic=t").status());
+
+    Outcome resumed = migrate().ok();
+
+    assertEquals(VALUES, target.clients().values("t"));
+    assertTrue(resumed.err().contains("the copy of t-0 uses transactions"), resumed.err());
+    assertTrue(resumed.out().contains("read_committed"), resumed.out());
+    assertEquals(1, target.clients().highWatermark(new TopicPartition("u", 0)));
   }
 
   @Test
@@ -94,13 +110,13 @@ class MigrationFaultsTest {
   void resumesWithoutTransactionsAfterTheLastRecordInTheTarget() throws Exception {
     var partition = new TopicPartition("t", 0);
     proxy.fail(ApiKeys.PRODUCE, 3, Errors.TOPIC_AUTHORIZATION_FAILED);
-    assertEquals(2, migrate("--no-transactions").status());
+    assertEquals(2, migrate().status());
     long copied = target.clients().highWatermark(partition);
     assertTrue(copied > 0);
-    assertTrue(migrate().err().contains("started with --no-transactions"));
 
-    Outcome resumed = migrate("--no-transactions", "--json").ok();
+    Outcome resumed = migrate("--transactions", "--json").ok();
 
+    assertFalse(resumed.json().get("needsReadCommitted").asBoolean());
     assertEquals(VALUES.size() - copied, resumed.json().get("copiedRecords").asLong());
     assertEquals(VALUES, target.clients().values("t"));
     assertEquals(VALUES.size(), target.clients().highWatermark(partition));
@@ -110,10 +126,10 @@ class MigrationFaultsTest {
   @Tag("long")
   void doesNotResumeWithoutTransactionsAfterAnotherProducer() throws Exception {
     proxy.fail(ApiKeys.PRODUCE, 2, Errors.TOPIC_AUTHORIZATION_FAILED);
-    assertEquals(2, migrate("--no-transactions").status());
+    assertEquals(2, migrate().status());
     target.clients().produce("t", "other");
 
-    Outcome outcome = migrate("--no-transactions");
+    Outcome outcome = migrate();
 
     assertTrue(outcome.status() == 2 && outcome.err().contains("other data"), outcome.err());
   }

@@ -56,8 +56,8 @@ final class OddSource {
           "config", Map.of("cleanup.policy", "compact")));
     }
     writeMetadata();
-    options.addAll(pick(List.of(List.of(), List.of(), List.of("--no-transactions"),
-        List.of("--transaction-bytes=20000"))));
+    options.addAll(pick(List.of(List.of(), List.of(), List.of("--transactions"),
+        List.of("--transactions", "--transaction-bytes=20000"))));
   }
 
   boolean mayBeRefused() {

@@ -99,7 +99,7 @@ class RestrictedClusterTest {
     deny(ResourceType.GROUP, "private", AclOperation.READ);
     deny(ResourceType.TRANSACTIONAL_ID, "outsider", AclOperation.WRITE);
 
-    Outcome outcome = migrate("denied", "--id=outsider", "--dry-run");
+    Outcome outcome = migrate("denied", "--transactions", "--id=outsider", "--dry-run");
 
     assertEquals(2, outcome.status());
     for (String action : List.of("for topic unreadable", "change the configuration of unalterable",
@@ -121,7 +121,7 @@ class RestrictedClusterTest {
         new ClientQuotaEntity(Map.of(ClientQuotaEntity.CLIENT_ID, name)),
         List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 200_000.0))))).all().get();
 
-    String messages = migrate(name, "--timeout=8", "-X", "client.id=" + name,
+    String messages = migrate(name, "--transactions", "--timeout=8", "-X", "client.id=" + name,
         "-X", "transaction.timeout.ms=" + transactionTimeoutMs).ok().err();
 
     assertEquals(values, cluster.values(name));
