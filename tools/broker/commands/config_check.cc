@@ -18,14 +18,13 @@ namespace {
 
 enum CheckSection : std::uint8_t {
   kRefusedSettings,
-  kMistypedRetention,
   kVitalSettings,
   kOtherSettings,
   kTuningSettings
 };
-constexpr auto kCheckTitles = std::to_array<std::string_view>(
-    {"Errors", "Mistyped retention settings", "Warnings about durability, retention or access",
-     "Other warnings", "Ignored tuning of the Java broker"});
+constexpr auto kCheckTitles =
+    std::to_array<std::string_view>({"Errors", "Warnings about durability, retention or access",
+                                     "Other warnings", "Ignored tuning of the Java broker"});
 
 CheckSection section_of(std::string_view event, const std::string& name) {
   const auto mentions = [&](std::initializer_list<std::string_view> words) {
@@ -33,7 +32,6 @@ CheckSection section_of(std::string_view event, const std::string& name) {
         words, [&](std::string_view word) { return name.find(word) != std::string::npos; });
   };
   if (event != "setting_ignored") return event == "config_syntax" ? kOtherSettings : kVitalSettings;
-  if (!intended_retention_setting(name).empty()) return kMistypedRetention;
   if (mentions({"jmx", "heap", "jvm", ".opts", "log4j"}) ||
       (is_kafka_setting(name) &&
        mentions({"thread", "buffer", "purgatory", "queued.", "backlog", "metric"})))
@@ -155,7 +153,7 @@ std::string_view foreign_setting_prefix(const std::string& name) {
        "cruise.control.", "client.quota.callback.static.", "prometheus.metrics.reporter.",
        "kafka.http.metrics.", "confluent.", "ldap.", "strimzi.", "aiven.", "automq.",
        "zookeeper."});
-  // zookeeper.connect shows that the file belongs to a cluster member, so it has its own warning.
+  // zookeeper.connect shows that the file belongs to a cluster member, so it has its own message.
   if (name == "zookeeper.connect") return {};
   for (const std::string_view prefix : kPrefixes) {
     if (name.starts_with(prefix)) return prefix;
@@ -241,10 +239,6 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
     print_line(
         "The broker would not start. An error can cause or hide others, so check again after "
         "correcting them.");
-  } else if (findings_.contains(kMistypedRetention)) {
-    print_line(
-        "The broker would start, but ignore the mistyped retention settings. Correct or remove "
-        "them.");
   } else if (findings_.contains(kVitalSettings)) {
     print_line(
         "The settings are valid. Read the warnings about durability, retention or access before "
@@ -252,7 +246,7 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
   } else {
     print_line("The settings are valid.");
   }
-  return errors.empty() && !findings_.contains(kMistypedRetention);
+  return errors.empty();
 }
 
 }  // namespace oncelog::tools

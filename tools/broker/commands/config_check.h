@@ -25,7 +25,7 @@ std::string_view intended_retention_setting(const std::string& name);
 class ConfigCheck {
  public:
   /// Repeats `attempt` without the settings that it has refused, and prints the findings. Returns
-  /// whether there is no error and no mistyped retention setting.
+  /// whether there is no error.
   bool run(const std::function<Status()>& attempt);
 
   /// Names the setting of the attempt's error. If it was given, later attempts leave it out.

@@ -37,12 +37,7 @@ std::string_view swallowed_setting(std::string_view value) {
 }
 
 std::string describe_unsupported_entry(const std::string& name, const std::string& value) {
-  const std::string_view intended = intended_retention_setting(name);
   const std::string shown = broker::printable_setting_name(name);
-  if (!intended.empty()) {
-    return text("{} is not supported; did you mean {}?{}", shown.empty() ? "the entry" : shown,
-                intended, intended.ends_with(".policy") ? "" : " Give the value in its unit");
-  }
   // A line without a value may be part of a password or a key.
   if (value.empty()) return "the entry has no value and is not a supported setting";
   if (broker::is_broker_setting(name, true)) return shown + " is not supported on a single node";
@@ -85,6 +80,7 @@ Result<GivenSettings> GivenSettings::load(const std::string& path,
   ONCELOG_TRY(given.resolve_providers());
   ONCELOG_TRY(given.check_voters());
   ONCELOG_TRY(given.check_roles());
+  ONCELOG_TRY(given.check_retention_names());
   given.skip_unsupported();
   return given;
 }
@@ -170,13 +166,31 @@ Status GivenSettings::check_voters() const {
   return alone.ok() ? alone : locate(alone.error());
 }
 
+/// These are applied or refused later.
+bool GivenSettings::is_known_name(const std::string& name, bool in_cluster) const {
+  return broker::is_broker_setting(name, in_cluster) || broker::is_security_name(name) ||
+         broker::is_meant_for_bucket(name, values_);
+}
+
+/// Without the setting, another retention or policy than the intended one would apply.
+Status GivenSettings::check_retention_names() const {
+  for (const auto& [name, value] : values_) {
+    const std::string_view intended = intended_retention_setting(name);
+    if (intended.empty() || is_known_name(name, true)) continue;
+    const std::string shown = broker::printable_setting_name(name);
+    return locate(broker::setting_error(
+        name, text("{} is not supported; did you mean {}? Correct it{}, or remove it",
+                   shown.empty() ? "the entry" : shown, intended,
+                   intended.ends_with(".policy") ? "" : " and give the value in that unit")));
+  }
+  return {};
+}
+
 void GivenSettings::skip_unsupported() {
   const bool in_cluster = broker::selects_cluster(values_);
   std::erase_if(file_.values, [&](const auto& entry) {
     const std::string& name = entry.first;
-    if (broker::is_broker_setting(name, in_cluster) || broker::is_security_name(name) ||
-        broker::is_meant_for_bucket(name, values_))
-      return false;
+    if (is_known_name(name, in_cluster)) return false;
     warn("setting_ignored", name, describe_unsupported_entry(name, entry.second));
     values_.erase(name);
     return true;

@@ -16,7 +16,8 @@ namespace oncelog::tools {
 class GivenSettings {
  public:
   /// `path` may be empty. Skips the file's unsupported names, so that Kafka's own file can be used,
-  /// unless they concern security. `check`, if set, outlives this and receives the findings.
+  /// unless they concern security or retention, or show that a single node belongs to a cluster.
+  /// `check`, if set, outlives this and receives the findings.
   static Result<GivenSettings> load(const std::string& path,
                                     const std::vector<std::string>& overrides,
                                     ConfigCheck* check = nullptr);
@@ -31,6 +32,8 @@ class GivenSettings {
   Status check_entries() const;
   Status resolve_providers();
   Status check_voters() const;
+  bool is_known_name(const std::string& name, bool in_cluster) const;
+  Status check_retention_names() const;
   void skip_unsupported();
   Status check_roles() const;
   void warn_of_exposed_secrets() const;

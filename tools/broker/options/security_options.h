@@ -81,6 +81,8 @@ struct AuthorizerOptions {
   bool enabled = false;
   std::set<std::string> super_users = {};  ///< such as "User:admin"
   bool allow_without_acls = false;         ///< allow.everyone.if.no.acl.found
+  /// authorizer.class.name is given and empty, so a single node may ignore its stored ACLs.
+  bool is_declined = false;
 };
 
 struct SecurityOptions {

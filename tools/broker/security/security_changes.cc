@@ -36,6 +36,20 @@ Result<std::optional<ClusterMetadata>> read_kafka_security(const BrokerOptions& 
   return kafka;
 }
 
+/// A forgotten --config must not serve the topics to everyone.
+Status check_acls_are_enforced(const AuthorizerOptions& authorizer, const SecurityFile& contents,
+                               const std::optional<ClusterMetadata>& kafka) {
+  // Nothing is imported from a metadata log with a record that cannot be read.
+  const bool may_have_acls =
+      !contents.acls.empty() || (kafka && !kafka->skipped_security_record.empty());
+  if (!may_have_acls || authorizer.enabled || authorizer.is_declined) return {};
+  return make_error(
+      ErrorCode::kPolicyViolation,
+      text("the data directory {} ACLs, but this broker has no authorizer; give its --config with "
+           "{}, or allow every client everything with --override authorizer.class.name=",
+           contents.acls.empty() ? "may have" : "has", kAuthorizerSetting));
+}
+
 SecurityChange everything_in(const SecurityFile& contents) {
   SecurityChange change;
   for (const Acl& acl : contents.acls)
@@ -65,6 +79,7 @@ Status SecurityChanges::load(const BrokerOptions& options,
   ONCELOG_TRY_ASSIGN(const std::vector<CatalogNote> notes,
                      storage.load({directories.online, directories.offline,
                                    kafka ? &*kafka : nullptr, is_enforced}));
+  ONCELOG_TRY(check_acls_are_enforced(options.security.authorizer, storage.contents(), kafka));
   if (options.is_trial) return {};
   for (const CatalogNote& note : notes)
     log_event(Level::kWarn, note.event, note.about, note.message);
@@ -78,11 +93,6 @@ Status SecurityChanges::load(const BrokerOptions& options,
     log_event(
         Level::kInfo, "security_loaded", "broker",
         text("ACLs: {}, SCRAM credentials: {}", contents.acls.size(), contents.credentials.size()));
-  }
-  if (!contents.acls.empty() && !state_.has_authorizer()) {
-    log_event(Level::kWarn, "acls_ignored", "broker",
-              text("the data directory has {} ACLs, but every client is allowed everything; set {}",
-                   contents.acls.size(), kAuthorizerSetting));
   }
   return {};
 }

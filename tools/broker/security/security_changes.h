@@ -28,9 +28,10 @@ class SecurityChanges : public std::enable_shared_from_this<SecurityChanges> {
   SecurityChanges(Loop& loop, SecurityState& state, std::shared_ptr<Io> io,
                   std::shared_ptr<Store> store);
 
-  /// Fills the state, and logs warnings. Errors: those of `SecurityStorage::load` and
-  /// `read_cluster_metadata`.
-  /// `check_kafka` can refuse Kafka's metadata log, if there is one.
+  /// Fills the state, and logs warnings. `check_kafka` can refuse Kafka's metadata log, if there is
+  /// one. Errors:
+  /// - those of `SecurityStorage::load` and `read_cluster_metadata`.
+  /// - kPolicyViolation: there are ACLs, and an authorizer is neither enabled nor declined.
   Status load(const BrokerOptions& options,
               const std::function<Status(const ClusterMetadata&)>& check_kafka);
   /// Calls `plan` after all earlier changes, stores its result, applies it to the state and calls

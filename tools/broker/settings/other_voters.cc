@@ -38,6 +38,13 @@ bool may_be_own_address(const Endpoint& address, const std::string& listeners) {
 Status check_no_other_voters(const BrokerSettings& given) {
   BrokerSettings settings = from_printed_form(given);
   ONCELOG_TRY(check_single_node_roles(settings));
+  if (!settings["zookeeper.connect"].empty()) {
+    return setting_error(
+        "zookeeper.connect",
+        "zookeeper.connect is set, but oncelog joins only KRaft clusters, and a ZooKeeper cluster "
+        "would discard the records that a single node acknowledges. To run a single node anyway, "
+        "remove the setting or add --override process.roles=");
+  }
   const bool has_ids = !settings["controller.quorum.voters"].empty();
   const std::string name =
       has_ids ? "controller.quorum.voters" : "controller.quorum.bootstrap.servers";

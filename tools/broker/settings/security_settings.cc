@@ -49,6 +49,7 @@ Status read_super_users(SettingsReader& settings, AuthorizerOptions& authorizer)
 Result<AuthorizerOptions> read_authorizer(SettingsReader& settings) {
   AuthorizerOptions authorizer;
   const std::string name = settings.read(kAuthorizerClass);
+  authorizer.is_declined = name.empty() && settings.values().contains(kAuthorizerClass);
   if (name.empty()) return authorizer;
   if (name != kStandardAuthorizer) {
     return setting_error(

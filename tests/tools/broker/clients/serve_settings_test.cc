@@ -47,7 +47,7 @@ TEST_F(ServeSettings, KeepKafkasStockFileOnLoopback) {
   EXPECT_THAT(broker.log(), Not(HasSubstr("unsafe")));
 }
 
-TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
+TEST_F(ServeSettings, RefuseAMistypedRetention) {
   const std::vector<std::array<std::string, 2>> cases{
       {"log.retention.hour", "log.retention.hours"},
       {"LOG_RETENTION_HOURS", "log.retention.hours"},
@@ -75,9 +75,26 @@ TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
       "metadata.max.retention.ms=1\nrsm.config.retention.ms=1\njob.retention.ms=1\n"
       "log4j.retention.days=1\nlog.retention.enabled=true\nretention.policy=x\n",
       "--check-config", "new", 0);
-  std::ofstream(directory_.path("typo")) << "log.retention.hour=720\n";
-  RunningBroker broker("--config " + directory_.path("typo"));
-  EXPECT_EQ(broker.stop(), 0);
+  EXPECT_THAT(attempt("#\nlog.retention.days=365\n", "--port 0"),
+              HasSubstr("line 2: log.retention.days is not supported; did you mean"));
+  EXPECT_THAT(attempt("cleanup.policy=compact\n", "--port 0"), HasSubstr("Correct it, or remove"));
+  const std::string both =
+      attempt("log.retention.days=1\nlog.retention.gb=1\n", "--check-config", "new");
+  EXPECT_THAT(both, HasSubstr("line 1"));
+  EXPECT_THAT(both, HasSubstr("line 2"));
+}
+
+TEST_F(ServeSettings, RefuseTheFileOfAZooKeeperBrokerUnlessASingleNodeIsAskedFor) {
+  const std::string file = "zookeeper.connect=127.0.0.1:2181\n";
+  EXPECT_THAT(attempt(file, "--port 0"), HasSubstr("line 1: zookeeper.connect is set"));
+  attempt(file, "--check-config", "new");
+  attempt(file, "--check-config --override process.roles=", "new", 0);
+}
+
+TEST_F(ServeSettings, SayWhichRetentionIsInForce) {
+  EXPECT_THAT(RunningBroker("").log(), HasSubstr("no record expires"));
+  EXPECT_THAT(RunningBroker("--override log.retention.hours=1").log(),
+              HasSubstr("deleted in topics without settings of their own: retention.ms=3600000"));
 }
 
 TEST_F(ServeSettings, ReportAMissingBucketWithoutRefusingToStart) {
@@ -240,7 +257,7 @@ TEST_F(ServeSettings, OfPluginsAndOtherDistributionsShareOneLine) {
 
   const std::string report =
       attempt(foreign + "remote.storage.url=file:///bucket\nzookeeper.connect=zk\n",
-              "--check-config", "new", 0);
+              "--check-config --override process.roles=", "new", 0);
   EXPECT_THAT(report, HasSubstr("line 5: remote.storage.url"));
   EXPECT_THAT(report, HasSubstr("line 6: zookeeper.connect"));
   EXPECT_THAT(report, HasSubstr(line + "The settings are valid. Read the warnings"));

@@ -174,11 +174,30 @@ TEST_F(SecurityApis, NeedAlterOnTheClusterToChangeAndDescribeToList) {
   EXPECT_EQ(call<DescribeScramResponse>(kDescribeScram, DescribeScramRequest{}).error, denied[0]);
 }
 
+TEST_F(SecurityApis, RefuseToStartWithAclsButWithoutAnAuthorizer) {
+  create({allow_on("t")});
+  sim_.end_process();
+  sim_.options().security.authorizer = {};
+
+  const Status started = sim_.start();
+
+  ASSERT_TRUE(testing::fails_with(ErrorCode::kPolicyViolation, started));
+  EXPECT_NE(started.error().message.find("authorizer.class.name="), std::string::npos);
+}
+
+TEST_F(SecurityApis, RefuseToStartWithKafkasAclsButWithoutAnAuthorizer) {
+  sim_.options().security.authorizer = {};
+  sim_.restart();
+  sim_.end_process();
+  MetadataLog{disk_}.add_value(simulation::acl_record({1}, allow_on("t")));
+
+  EXPECT_ERROR(ErrorCode::kPolicyViolation, sim_.start());
+}
+
 TEST_F(SecurityApis, ReportSecurityDisabledWithoutAnAuthorizerButKeepTheAcls) {
   create({allow_on("t")});
-  sim_.options().security.authorizer.enabled = false;
+  sim_.options().security.authorizer = {.is_declined = true};
   sim_.restart();
-  EXPECT_NE(logged_.find("acls_ignored"), std::string::npos) << logged_;
   EXPECT_EQ(create({allow_on("u")}), Codes{KafkaError::kSecurityDisabled});
   EXPECT_EQ(codes_in(remove({{}})), Codes{KafkaError::kSecurityDisabled});
   EXPECT_EQ(call<DescribeAclsResponse>(kDescribeAcls, DescribeAclsRequest{}, 3).error,

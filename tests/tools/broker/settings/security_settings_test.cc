@@ -106,6 +106,12 @@ TEST(SecuritySettings, ReadSaslAndTheAuthorizer) {
             (std::set<std::string>{"User:admin", "User:CN=a,O=b"}));
 }
 
+TEST(SecuritySettings, DeclineTheAuthorizerOnlyWithAnEmptyClass) {
+  EXPECT_TRUE(security_of({{"authorizer.class.name", ""}}).authorizer.is_declined);
+  EXPECT_FALSE(security_of({{"authorizer.class.name", "null"}}).authorizer.is_declined);
+  EXPECT_FALSE(security_of({}).authorizer.is_declined);
+}
+
 TEST(SecuritySettings, GiveAMemberItsLogins) {
   const SecurityOptions security = security_of(secure_member_file(
       {{"listener.security.protocol.map", "OUTSIDE:SASL_SSL,INSIDE:SSL,CONTROLLER:SASL_SSL"},
