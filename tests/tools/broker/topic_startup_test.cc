@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
 #include "tests/support/sim_machine.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/metadata/metadata_log.h"
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -143,11 +145,7 @@ TEST(TopicStartup, InventsNoPartitionsAndLeavesOtherDirectoriesAlone) {
   const std::ptrdiff_t files = count_paths(*log.disk, "/data/share-7");
   SimBroker sim({}, log.disk);
   sim.restart();
-  const CreatePartitionsRequest request{{{"share", 8, {}}}, 9, false};
-  const auto extended =
-      SimClient(sim).call<CreatePartitionsResponse>(kCreatePartitions, 1, request);
 
-  EXPECT_EQ(extended.topics.at(0).error, KafkaError::kPolicyViolation);
   EXPECT_EQ(partition_states(sim, "share"), "+-+-");
   EXPECT_EQ(partition_states(sim, "copy"), "-+");
   EXPECT_EQ(partition_states(sim, "share-0.bak"), "");
@@ -155,6 +153,75 @@ TEST(TopicStartup, InventsNoPartitionsAndLeavesOtherDirectoriesAlone) {
   EXPECT_EQ(count_paths(*log.disk, "/data/share-7"), files);
   EXPECT_EQ(sim.broker().topics().all().at("share").id, TopicId{1});
   EXPECT_NE(sim.broker().topics().all().at("copy").id, TopicId{1});
+}
+
+TEST(KafkasDirectory, GetsNoNewTopicOrPartition) {
+  SimBroker sim({}, kafka_topic().disk);
+  SimClient client(sim);
+  CreateTopicsRequest creation;
+  creation.topics = {{"new", 1, 1, {}, {}}};
+  const CreatePartitionsRequest extension{{{"t", 2, {}}}, 9, false};
+
+  const auto created = client.call<CreateTopicsResponse>(kCreateTopics, 4, creation).topics.at(0);
+  const auto extended =
+      client.call<CreatePartitionsResponse>(kCreatePartitions, 1, extension).topics.at(0);
+
+  EXPECT_EQ(created.error, KafkaError::kPolicyViolation);
+  EXPECT_NE(created.message.value_or("").find("oncelog migrate"), std::string::npos);
+  EXPECT_EQ(extended.error, KafkaError::kPolicyViolation);
+  EXPECT_EQ(partition_states(sim, "new"), "");
+  EXPECT_EQ(partition_states(sim, "t"), "+");
+  EXPECT_EQ(partition_states(sim, "__consumer_offsets"), "+");
+}
+
+TEST(KafkasDirectory, LogsOnceWhyATopicIsNotCreatedAutomatically) {
+  SimBroker sim({}, kafka_topic().disk);
+  std::vector<std::string> lines;
+  const CapturedEventLog captured([&lines](const std::string& line) { lines.push_back(line); });
+  MetadataRequest request;
+  request.topics = std::vector<std::string>{"new"};
+
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(SimClient(sim).call<MetadataResponse>(kMetadata, 4, request).topics.at(0).error,
+              KafkaError::kUnknownTopicOrPartition);
+  }
+
+  const auto names_remedy = [](const std::string& line) {
+    return line.find("oncelog migrate") != std::string::npos;
+  };
+  EXPECT_EQ(std::ranges::count_if(lines, names_remedy), 1);
+}
+
+TEST(KafkasDirectory, StillServesATopicThatKafkasMetadataLacks) {
+  MetadataLog log;
+  SimBroker sim({}, log.disk);
+  {
+    SimClient client(sim);
+    create_topic(client, "own", 2);
+  }
+  log.create("t", {1});
+
+  sim.restart();
+
+  EXPECT_EQ(partition_states(sim, "own"), "++");
+}
+
+TEST(TopicStartup, ExtendsNoTopicIntoAForeignDirectory) {
+  const auto disk = std::make_shared<SimDisk>();
+  SimBroker sim({}, disk);
+  {
+    SimClient client(sim);
+    create_topic(client, "t");
+  }
+  put_partition(*disk, "t-2", {1});
+  sim.restart();
+  const CreatePartitionsRequest request{{{"t", 3, {}}}, 9, false};
+
+  const auto extended =
+      SimClient(sim).call<CreatePartitionsResponse>(kCreatePartitions, 1, request);
+
+  EXPECT_EQ(extended.topics.at(0).error, KafkaError::kPolicyViolation);
+  EXPECT_EQ(partition_states(sim, "t"), "+");
 }
 
 TEST(TopicStartup, RefusesAPartOfAnInternalTopic) {

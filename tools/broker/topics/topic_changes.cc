@@ -107,8 +107,15 @@ Status TopicChanges::check_changeable(const std::string& name) const {
   return {};
 }
 
-// Each log holds a descriptor, so a broker with too many of them could not start again.
 Status TopicChanges::check_room(std::int32_t partitions) const {
+  // Kafka sets a partition aside as stray unless its metadata log lists it.
+  if (!options_.metadata_dir.empty()) {
+    return make_error(ErrorCode::kPolicyViolation,
+                      "the data directory has Kafka's metadata log, and Kafka would discard a "
+                      "topic or partition that it did not create; create it with Kafka, or first "
+                      "move the topics to a new broker with `oncelog migrate`");
+  }
+  // Each log holds a descriptor, so a broker with too many of them could not start again.
   const std::int64_t logs = topics_.log_count() + new_logs_ + partitions;
   if (logs <= options_.logs_max) return {};
   return make_error(
@@ -227,6 +234,18 @@ void TopicChanges::create(const std::string& name, const TopicEntry& entry, Done
     return entry;
   };
   enqueue({Kind::kAddPartitions, name, plan, std::move(done)});
+}
+
+void TopicChanges::auto_create(const std::string& name, std::int32_t partitions, Done done) {
+  create(name, {partitions}, [this, name, done = std::move(done)](const Status& created) {
+    if (!created.ok() && created.error().code == ErrorCode::kPolicyViolation &&
+        refusal_lines_.admit(loop_.now_ms(), name)) {
+      log_event(Level::kWarn, "topic_refused", name,
+                text("not created automatically: {}{}", to_string(created.error()),
+                     refusal_lines_.take_suppressed_text("refusal")));
+    }
+    done(created);
+  });
 }
 
 void TopicChanges::extend(const std::string& name, std::int32_t partitions, Done done) {

@@ -16,6 +16,7 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/net/lifetime.h"
+#include "tools/broker/net/log_rate_limit.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/topics/local_image.h"
 #include "tools/broker/topics/topic_activity.h"
@@ -53,8 +54,11 @@ class TopicChanges {
   Status check_new(const std::string& name, const TopicEntry& entry) const;
   /// Refuses a reserved name, and one that differs from another only in '.' and '_'.
   Status check_conflicts(const std::string& name) const;
-  /// Errors: kPolicyViolation if that many more logs would exceed `logs_max`.
+  /// Errors: kPolicyViolation if that many more logs would exceed `logs_max`, or if the directory
+  /// has Kafka's metadata log.
   Status check_room(std::int32_t partitions) const;
+  /// As `create`, for a Metadata request. Its response has no message, so a refusal is logged.
+  void auto_create(const std::string& name, std::int32_t partitions, Done done);
 
   void extend(const std::string& name, std::int32_t partitions, Done done);
   /// Errors: kNotFound, kPolicyViolation.
@@ -113,6 +117,7 @@ class TopicChanges {
   std::list<Change> running_;
   std::int64_t new_logs_ = 0;  // that the running batch creates
   bool is_busy_ = false;       // a batch is running, or its start is posted
+  LogRateLimit refusal_lines_{{.window_ms = 60'000, .lines_per_window = 20, .lines_per_source = 1}};
   SettingsRetry retry_{loop_,
                        [this](const std::set<TopicPartition>& names) { enqueue_repeats(names); }};
   Lifetime lifetime_;

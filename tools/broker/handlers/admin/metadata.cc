@@ -146,8 +146,8 @@ void create_missing(AdminServices& broker, const std::vector<std::string>& names
                     std::function<void()> respond) {
   const Countdown created(std::move(respond));
   for (const std::string& name : names) {
-    broker.topic_changes().create(name, {broker.options().partitions},
-                                  [end = created.add()](const Status&) { end(); });
+    broker.topic_changes().auto_create(name, broker.options().partitions,
+                                       [end = created.add()](const Status&) { end(); });
   }
   created.start();
 }

@@ -1,11 +1,14 @@
 package oncelog.topics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
 import oncelog.support.Broker;
 import oncelog.support.Kafka;
 import oncelog.support.Sandbox;
@@ -14,7 +17,10 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -43,7 +49,9 @@ class AlternatingBrokersTest {
     assertEquals("-1", get(serve, "dropped", "retention.ms"));
     set(serve, topic("orders"), "segment.ms", "8000000");
     serve.clients().produce("orders", "b");
-    serve.clients().createTopic("own", 1);
+    Admin single = serve.clients().admin();
+    expectRefusal(single.createTopics(List.of(new NewTopic("own", 1, (short) 1))).all());
+    expectRefusal(single.createPartitions(Map.of("orders", NewPartitions.increaseTo(3))).all());
     serve.stop();
 
     Admin admin = kafka.start().clients().admin();
@@ -62,7 +70,13 @@ class AlternatingBrokersTest {
     assertEquals("delete", get(serve, "reused", "cleanup.policy"));
     assertEquals("-1", get(serve, "reused", "retention.ms"));
     assertEquals(List.of("a", "b"), serve.clients().values("orders"));
-    assertTrue(serve.log().contains("event=topic_dropped about=own"), serve.log());
+  }
+
+  /** Kafka would set the new partitions aside as stray. */
+  private static void expectRefusal(KafkaFuture<Void> change) {
+    Throwable cause = assertThrows(ExecutionException.class, change::get).getCause();
+    assertInstanceOf(PolicyViolationException.class, cause);
+    assertTrue(cause.getMessage().contains("oncelog migrate"), cause.getMessage());
   }
 
   /** The id and partition count of each topic. */
