@@ -53,7 +53,8 @@ void alter_old_topic(SimBroker& sim, const ChangeConfigsRequest::Change& change)
 TEST(AdoptedTopics, KeepEverythingUntilRetentionIsConfigured) {
   for (const char* const config : {"", "{}", R"({"segment.ms":"5000"})"}) {
     SCOPED_TRACE(config);
-    SimBroker sim({}, disk_with_old_topic(config));
+    SimBroker sim([](BrokerOptions& options) { options.topic_defaults["retention.ms"] = "1000"; },
+                  disk_with_old_topic(config));
     EXPECT_TRUE(survives_retention(sim));
     alter_old_topic(sim, {"max.message.bytes", 0, "5000"});
     sim.kill();

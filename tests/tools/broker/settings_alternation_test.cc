@@ -66,8 +66,8 @@ class RetentionModel {
 
  private:
   std::int64_t limit(std::int64_t wish) const {
-    if (wish == kBrokersDefault) wish = brokers_default;
-    if (wish == kLibrarysDefault) wish = is_served ? -1 : 7 * kDayMs;
+    // The library has no default retention, and applies only one that was named.
+    if (wish == kBrokersDefault && is_served) wish = brokers_default;
     return wish < 0 ? kUnlimited : wish;
   }
 

@@ -80,13 +80,34 @@ TEST_F(SettingsCopies, TheLaterOneWinsInBothDirections) {
   }
 }
 
-TEST_F(SettingsCopies, ServeSuspendsTheLibrarysDefaultWithoutNamingOne) {
+TEST_F(SettingsCopies, ABrokersDefaultDoesNotReachAProgramsTopic) {
   programs_retention();
   EXPECT_EQ(served_retention(9), -1);
-  EXPECT_EQ(programs_retention(), kWeekMs);
-  ASSERT_OK(serve(9));
-  alter_and_stop("-1");
   EXPECT_EQ(programs_retention(), -1);
+}
+
+TEST_F(SettingsCopies, ALaterDefaultDoesNotReachAProgramsTopicThatHasLostAnotherOverride) {
+  programs_retention({{"min.compaction.lag.ms", "5"}});
+  ASSERT_OK(serve(-1));
+  EXPECT_TRUE(alter("min.compaction.lag.ms", std::nullopt));
+  stop_serving();
+  EXPECT_EQ(served_retention(9), -1);
+}
+
+TEST_F(SettingsCopies, ADefaultEndsWithTheFirstStartThatSetsNone) {
+  create({}, kWeekMs);
+  stop_serving();
+  sim().options().topic_defaults.clear();
+  ASSERT_OK(sim().start());
+  EXPECT_EQ(retention_in(sim().broker().store()), -1);
+}
+
+TEST_F(SettingsCopies, AnUnlimitedRetentionInAnOldFileOutlastsAStartWithoutADefault) {
+  create({});
+  stop_serving();
+  store_without_origin(-1);
+  EXPECT_EQ(served_retention(-1), -1);
+  EXPECT_EQ(served_retention(9), -1);
 }
 
 TEST_F(SettingsCopies, AnOutdatedTopicsFileLosesToTheLogs) {

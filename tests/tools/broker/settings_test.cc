@@ -41,6 +41,24 @@ TEST(BrokerSettings, AcceptTheDefaultsThatKafkaPrints) {
             (TopicConfig{{"cleanup.policy", "compact, delete"}, {"retention.ms", "604800000"}}));
 }
 
+TEST(BrokerSettings, HaveKafkasRetentionByDefaultOnlyInACluster) {
+  BrokerOptions options;
+  const auto of_topic = [&options] {
+    const auto configs = describe_topic_config(options, {});
+    return std::ranges::find(configs, "retention.ms", &DescribeConfigsResponse::Config::name)
+        ->value;
+  };
+  EXPECT_EQ(of_topic(), "-1");
+  EXPECT_EQ(described_value(options, "log.retention.ms"), "-1");
+  EXPECT_EQ(described_value(options, "log.retention.hours"), "-1");
+
+  options.cluster.emplace();
+
+  EXPECT_EQ(of_topic(), "604800000");
+  EXPECT_EQ(described_value(options, "log.retention.ms"), "604800000");
+  EXPECT_EQ(described_value(options, "log.retention.hours"), "168");
+}
+
 TEST(BrokerSettings, AreAllDescribedUnderTheirOwnNames) {
   BrokerOptions options;
   ASSERT_OK(apply_settings(

@@ -57,8 +57,9 @@ TEST(BucketSettings, NameTheOneThatIsWrong) {
                                                   {"remote.storage.credentials", "role"},
                                                   {"remote.storage.endpoint", "http://127.0.0.1:9"},
                                                   {"remote.storage.endpiont", "http://127.0.0.1:9"},
-                                                  {"log.local.retention.ms", "604800001"}}) {
+                                                  {"log.local.retention.ms", "9"}}) {
     BrokerSettings settings{{"remote.log.storage.system.enable", "true"},
+                            {"log.retention.ms", "8"},
                             {"remote.storage.url", "file:///bucket"}};
     settings[name] = value;
     BrokerOptions options;
@@ -174,8 +175,9 @@ class TieredBroker : public ::testing::Test {
 TEST_F(TieredBroker, RefusesTheSettingsThatKafkaRefuses) {
   const std::vector<std::pair<TopicConfig, std::string>> cases{
       {{{"cleanup.policy", "delete,compact"}}, "only supports topics with cleanup.policy=delete"},
-      {{{"remote.copy.lag.ms", "604800001"}}, "(effective value: 604800000)"},
-      {{{"local.retention.ms", "-1"}}, "must not be -1 as retention.ms value is set as 604800000"},
+      {{{"remote.copy.lag.ms", "9"}, {"retention.ms", "8"}}, "(effective value: 8)"},
+      {{{"local.retention.ms", "-1"}, {"retention.ms", "8"}},
+       "must not be -1 as retention.ms value is set as 8"},
       {{{"local.retention.bytes", "9"}, {"retention.bytes", "8"}},
        "must not be more than retention.bytes property value: 8"},
       {{{"local.retention.ms", "9"}, {"remote.log.copy.disable", "true"}}, "identical value"}};

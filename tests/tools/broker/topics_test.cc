@@ -159,7 +159,7 @@ TEST(BrokerTopics, AreConfiguredWhileTheyAreUsed) {
   EXPECT_EQ(replaced.results.at(0).error, KafkaError::kNone);
   EXPECT_EQ(replaced.results.at(1).error, KafkaError::kInvalidConfig);
   EXPECT_EQ(value_of(client, "orders", "segment.ms"), "9");
-  EXPECT_EQ(value_of(client, "orders", "retention.ms"), "604800000");
+  EXPECT_EQ(value_of(client, "orders", "retention.ms"), "-1");
 }
 
 TEST(BrokerTopics, HaveTheDefaultsThatTheyTell) {

@@ -58,11 +58,11 @@ TEST_F(EmbeddersSettings, AnAdoptedTopicGetsNoRetentionThatWasNotChosen) {
 }
 
 TEST_F(EmbeddersSettings, AChosenRetentionKeepsABrokersDefaultPolicyAway) {
-  embed({{.retention_ms = -1}});
+  embed({{.retention_ms = 5000}});
 
-  EXPECT_EQ(catalog().topics.at("t").config,
-            (TopicConfig{
-                {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}}));
+  EXPECT_EQ(catalog().topics.at("t").config, (TopicConfig{{"cleanup.policy", "delete"},
+                                                          {"retention.bytes", "-1"},
+                                                          {"retention.ms", "5000"}}));
 }
 
 TEST_F(EmbeddersSettings, PartitionsKeepTheSettingsOnWhichTheyAgree) {
@@ -121,13 +121,13 @@ TEST_F(EmbeddersSettings, PartitionsThatDisagreeKeepAllRecords) {
 }
 
 TEST_F(EmbeddersSettings, ANewPartitionGetsThem) {
-  embed({{.segment_index_bytes = 4096, .retention_ms = -1}});
+  embed({{.segment_index_bytes = 4096, .retention_ms = 5000}});
 
   output("produce", "d/t-1");
 
   const auto stored = read_log_settings(make_system_io().value()->files(), at("d/t-1"));
   EXPECT_EQ(stored.value().value().origin.named,
-            (TopicConfig{{"retention.ms", "-1"}, {"segment.index.bytes", "4096"}}));
+            (TopicConfig{{"retention.ms", "5000"}, {"segment.index.bytes", "4096"}}));
 }
 
 TEST_F(EmbeddersSettings, CorruptOnesAreReportedAndDoNotPreventRecovery) {

@@ -31,11 +31,13 @@
 #include "tools/broker/requests/copied_records.h"
 #include "tools/broker/server/server.h"
 #include "tools/broker/settings/directory_settings.h"
+#include "tools/broker/settings/replica_config.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/status/status_page.h"
 #include "tools/common/commands.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/partition_writer.h"
+#include "tools/common/properties.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/version.h"
@@ -198,6 +200,25 @@ broker::Server::Limits server_limits(const ServeArguments& arguments,
   return limits;
 }
 
+void log_default_retention(const broker::Broker& node) {
+  const broker::BrokerOptions& options = node.options();
+  const broker::DynamicDefaults dynamic =
+      options.cluster ? broker::dynamic_defaults_of(node.image(), options.node_id)
+                      : broker::DynamicDefaults();
+  Properties defaults;
+  for (const auto& config : broker::describe_topic_config(options, {}, dynamic))
+    defaults[config.name] = config.value.value_or("");
+  const bool deletes =
+      has_cleanup_policy(defaults, "delete") && (integer_of(defaults, "retention.ms", -1) >= 0 ||
+                                                 integer_of(defaults, "retention.bytes", -1) >= 0);
+  log_event(
+      Level::kInfo, "default_retention", "broker",
+      text("{} in topics without settings of their own: retention.ms={}, retention.bytes={}, "
+           "cleanup.policy={}",
+           deletes ? "old records are deleted" : "no record expires", defaults["retention.ms"],
+           defaults["retention.bytes"], defaults["cleanup.policy"]));
+}
+
 void log_start(broker::Broker& node, const ServeArguments& arguments) {
   const broker::BrokerOptions& options = node.options();
   const broker::Listener& first =
@@ -217,6 +238,7 @@ void log_start(broker::Broker& node, const ServeArguments& arguments) {
   }
   warn_of_missing_users(node);
   log_event(Level::kInfo, "commit_strategy", "broker", commit);
+  log_default_retention(node);
   std::string directories;
   for (const std::string& data_dir : options.data_dirs)
     directories += data_dir + ", ";
@@ -348,8 +370,9 @@ void add_serve(Cli& cli) {
           "Run a Kafka broker on one or more data directories, alone or in a cluster.\n"
           "With process.roles=broker in --config it joins a KRaft cluster. TLS, SASL and ACLs\n"
           "are off unless Kafka's settings (listeners, ssl.*, sasl.*, ...) turn them on.\n"
-          "By default, records are synced to disk before they are acknowledged. Existing topics\n"
-          "of unknown configuration get retention.ms=-1. SIGTERM shuts down cleanly.",
+          "By default, records are synced to disk before they are acknowledged. A single node\n"
+          "keeps them until a retention is set, and a member of a cluster for seven days.\n"
+          "SIGTERM shuts down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
       .texts("DIR,--data", arguments->data_dirs,
              "data directories, one per disk; created if new (default: log.dirs)")

@@ -159,6 +159,15 @@ DescribedConfig describe_setting(const Setting& setting, const TopicConfig& conf
   return out;
 }
 
+/// As `describe_setting`, with the default that this kind of broker has.
+DescribedConfig describe_topic_setting(const BrokerOptions& options, Setting setting,
+                                       const TopicConfig& config, const TopicConfig& defaults,
+                                       const DynamicDefaults& dynamic = {}) {
+  const std::string kafkas_retention = std::to_string(kKafkaRetentionMs);
+  if (options.cluster && setting.name == "retention.ms") setting.default_value = kafkas_retention;
+  return describe_setting(setting, config, defaults, dynamic);
+}
+
 Result<std::vector<std::string>> split_directories(const char* name, const std::string& list) {
   std::vector<std::string> paths;
   for (std::size_t begin = 0; begin <= list.size();) {
@@ -204,7 +213,8 @@ Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& setting
   return check_topic_config({}, {}, defaults);
 }
 
-Status check_local_defaults(const TopicConfig& defaults) {
+Status check_local_defaults(TopicConfig defaults, bool in_cluster) {
+  if (in_cluster) defaults.emplace("retention.ms", std::to_string(kKafkaRetentionMs));
   for (const std::string unit : {"bytes", "ms"})
     ONCELOG_TRY(of_setting("log.local.retention." + unit, check_local_limit(defaults, unit)));
   return {};
@@ -262,10 +272,11 @@ void describe_security(const BrokerSettings& given, std::vector<DescribedConfig>
 /// Adds the supported settings that `out` lacks, because the options have no effective value for
 /// them.
 void describe_remaining(const BrokerOptions& options, std::vector<DescribedConfig>& out) {
-  const std::map<std::string, std::string_view> defaults{{"log.retention.hours", "168"},
-                                                         {"log.roll.hours", "168"},
-                                                         {"log.roll.jitter.hours", "0"},
-                                                         {kRemoteSystemEnable, "false"}};
+  const std::map<std::string, std::string_view> defaults{
+      {"log.retention.hours", options.cluster ? "168" : "-1"},
+      {"log.roll.hours", "168"},
+      {"log.roll.jitter.hours", "0"},
+      {kRemoteSystemEnable, "false"}};
   std::map<std::string, ConfigType> remaining = supported_settings(options.cluster.has_value());
   for (const SecuritySetting& setting : security_settings()) {
     if (setting.support == SettingSupport::kAddress) remaining.emplace(setting.name, setting.type);
@@ -346,7 +357,7 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
   ONCELOG_TRY(apply_host_limits(options, settings));
   ONCELOG_TRY(apply_topic_defaults(options.topic_defaults, settings));
   ONCELOG_TRY(apply_bucket_settings(options.remote, reader, in_cluster));
-  if (options.remote.store) ONCELOG_TRY(check_local_defaults(options.topic_defaults));
+  if (options.remote.store) ONCELOG_TRY(check_local_defaults(options.topic_defaults, in_cluster));
   if (in_cluster) {
     ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));
     if (settings.contains("num.partitions")) cluster.partitions = options.partitions;
@@ -417,7 +428,7 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
   for (const BrokerSynonym& synonym : kBrokerSynonyms) {
     const Setting* const setting = find_topic_setting(synonym.topic_name);
     if (setting == nullptr || synonym.factor != 1) continue;
-    out.push_back(describe_setting(*setting, {}, options.topic_defaults));
+    out.push_back(describe_topic_setting(options, *setting, {}, options.topic_defaults));
     out.back().name = synonym.broker_name;
   }
   describe_remaining(options, out);
@@ -432,7 +443,7 @@ std::vector<DescribedConfig> describe_topic_config(const BrokerOptions& options,
   const TopicConfig defaults = static_defaults(options);
   std::vector<DescribedConfig> out;
   for (const Setting& setting : topic_settings()) {
-    DescribedConfig described = describe_setting(setting, config, defaults, dynamic);
+    DescribedConfig described = describe_topic_setting(options, setting, config, defaults, dynamic);
     if (described.value) out.push_back(std::move(described));
   }
   return out;

@@ -13,6 +13,7 @@
 #include "tools/broker/settings/dynamic_setting_names.h"
 #include "tools/broker/settings/dynamic_trust.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -102,8 +103,7 @@ Status check_retention_limits(const TopicConfig& settings, const std::string& un
     return settings.contains(name) ? parse_integer(settings.at(name)).value_or(unset) : unset;
   };
   constexpr std::int64_t kSameAsTotal = -2;
-  const std::int64_t total =
-      number("log.retention." + unit, unit == "ms" ? LogOptions().retention_ms : -1);
+  const std::int64_t total = number("log.retention." + unit, unit == "ms" ? kKafkaRetentionMs : -1);
   std::int64_t local = number("log.local.retention." + unit, kSameAsTotal);
   if (local == kSameAsTotal) local = total;
   if (total >= 0 && (local < 0 || local > total)) {

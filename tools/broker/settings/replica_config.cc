@@ -7,6 +7,7 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -50,6 +51,7 @@ bool ReplicaConfig::update(const ClusterMetadata& image) {
 
 LogOptions ReplicaConfig::log_options(const std::string& name, const ClusterTopic& topic) const {
   LogOptions options = options_.log;
+  options.retention_ms = kKafkaRetentionMs;
   options.durability = Durability::kDurable;
   options.visibility = Visibility::kEmbedder;
   options.txn_verification = true;

@@ -50,7 +50,7 @@ constexpr auto kTopicSettings = std::to_array<Setting>({
     {"remote.log.delete.on.disable", ConfigType::kBoolean, "false"},
     {"remote.storage.enable", ConfigType::kBoolean, "false"},
     {"retention.bytes", ConfigType::kLong, "-1"},
-    {"retention.ms", ConfigType::kLong, "604800000", -1},
+    {"retention.ms", ConfigType::kLong, "-1", -1},
     {"segment.bytes", ConfigType::kInt, "1073741824", 1 << 20},
     {"segment.index.bytes", ConfigType::kInt, "10485760", 4},
     {"segment.jitter.ms", ConfigType::kLong, "0", 0},

@@ -34,6 +34,7 @@ struct Setting {
   std::int64_t max = INT64_MAX;
 };
 
+/// With the defaults of a single node, which deletes no record unless a retention is set.
 std::span<const Setting> topic_settings();
 /// Null if the name is unknown.
 const Setting* find_topic_setting(std::string_view name);

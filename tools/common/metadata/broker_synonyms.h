@@ -7,6 +7,9 @@
 
 namespace oncelog::tools {
 
+/// Kafka's default of retention.ms. A member of a cluster has it too, to agree with Java replicas.
+inline constexpr std::int64_t kKafkaRetentionMs = 604'800'000;
+
 struct BrokerSynonym {
   std::string_view topic_name;
   std::string_view broker_name;

@@ -46,9 +46,10 @@ void replace_with_kept(SettingsOrigin& origin, const std::string& name, const st
 }
 
 /// The topic's settings as the log of an earlier release has them. Its other values were defaults
-/// or named, which matters only where they keep more than today's default.
-SettingsOrigin as_in_old_log(SettingsOrigin topic, const LogSettings& log,
-                             const LogOptions& defaults) {
+/// or named, which matters only where they keep more than today's default, or than the seven days
+/// that such a release had: a later start may set a retention.
+SettingsOrigin as_in_old_log(SettingsOrigin topic, const LogSettings& log, LogOptions defaults) {
+  if (defaults.retention_ms < 0) defaults.retention_ms = kKafkaRetentionMs;
   const TopicConfig overrides = overrides_of(topic);
   const TopicConfig values = stored_config(log.options);
   const TopicConfig by_default = stored_config(defaults);
@@ -70,15 +71,16 @@ SettingsOrigin as_in_old_log(SettingsOrigin topic, const LogSettings& log,
   return topic;
 }
 
-/// The broker whose defaults the log followed is unknown, so they stay as they were.
+/// The broker whose defaults the log followed is unknown, so they stay as they were. Seven days do
+/// not, because a cluster and earlier releases have them without anyone's choice.
 SettingsOrigin with_former_defaults(const LogSettings& log) {
   SettingsOrigin origin = log.origin;
-  TopicConfig of_library = stored_config({});
+  TopicConfig unchosen = stored_config({.retention_ms = kKafkaRetentionMs});
   for (const auto& [name, value] : stored_config(log.options)) {
     const bool is_of_topic =
         name.starts_with("remote.") || name.starts_with("local.") ||
         std::ranges::count(kBrokerSynonyms, std::string_view(name), &BrokerSynonym::topic_name) > 0;
-    if (is_of_topic && value != of_library[name] && !origin.named.contains(name))
+    if (is_of_topic && value != unchosen[name] && !origin.named.contains(name))
       origin.kept[name] = value;
   }
   return origin;
@@ -93,7 +95,7 @@ SettingsOrigin latest_of_topic(const TopicEntry& entry, const std::vector<LogSet
     if (compare_revisions(history, latest.history) == SettingsOrder::kLater) latest = log.origin;
     if (!latest.history.empty() || overrides_of(log.origin) != overrides_of(latest)) continue;
     // An earlier release has rewritten the entry without its origin. Someone may have named the
-    // unlimited retention since, which the library's default must then not replace.
+    // unlimited retention since, so it does not become a kept override again.
     latest.defaults = log.origin.defaults;
     if (latest.defaults == SettingsDefaults::kBroker) latest = log.origin;
   }

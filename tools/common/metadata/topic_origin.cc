@@ -24,9 +24,9 @@ std::int64_t limit_in(std::string_view value) {
   return std::from_chars(value.data(), end, limit).ptr == end && limit >= 0 ? limit : kUnlimited;
 }
 
-/// The library's defaults under a broker. An embedder may never have run the default retention.
+/// The defaults of a topic that follows the library's, whatever those of its broker are.
 TopicConfig served_library_defaults() {
-  return stored_config({.retention_ms = -1});
+  return stored_config({});
 }
 
 /// The result stays named only if no copy follows a default that could keep more.
@@ -60,9 +60,6 @@ SettingsOrigin origin_of(const TopicEntry& entry) {
     if (is_stored_setting(name))
       (entry.kept.contains(name) ? origin.kept : origin.named)[name] = as_stored_value(value);
   }
-  // The library has no empty policy, and would apply its default retention.
-  if (origin.named.contains("cleanup.policy") && origin.named.at("cleanup.policy").empty())
-    origin.defaults = SettingsDefaults::kBroker;
   return origin;
 }
 
@@ -157,7 +154,8 @@ void fit_kept_settings(TopicEntry& entry, const LogOptions& defaults) {
       entry.config[name] = keeping_both(name, entry.config[name], value);
     if (!is_of_library || entry.config.contains(name)) continue;
     if (is_complete && name.starts_with("retention.")) continue;  // the policy has no retention
-    if (keeping_both(name, value, of_library.at(name)) != value)
+    // The topic may come to follow the broker's defaults, and a later start may set a retention.
+    if (name == "retention.ms" || keeping_both(name, value, of_library.at(name)) != value)
       keep_setting(entry, name, of_library.at(name));
   }
 }

@@ -46,7 +46,7 @@ TEST_F(StoredDefaults, KeepAllRecordsAndAreReportedWhileOneIsInvalid) {
     EXPECT_NE(lines_.find(name), std::string::npos) << lines_;
 
     EXPECT_TRUE(store("", {}));
-    EXPECT_EQ(stored_config(options_of({})), stored_config({}));
+    EXPECT_EQ(stored_config(options_of({})), stored_config({.retention_ms = 604'800'000}));
   }
 }
 
