@@ -8,6 +8,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/tools/broker/requests.h"
+#include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/settings/broker_settings.h"
 #include "tools/broker/settings/cluster_settings.h"
 #include "tools/broker/topics/topic_config.h"
