@@ -81,17 +81,20 @@ void read_deletion_note(FileSystem& files, const std::string& text) {
 void read_settings(FileSystem& files, const std::string& text) {
   const std::uint32_t checksum = crc32c(std::as_bytes(std::span(text)));
   put_file(files, kSettingsFile, text + "crc32c=" + std::to_string(checksum) + '\n');
-  const Result<std::optional<LogOptions>> options = load_settings(files, kDataDir);
+  const Result<std::optional<LogSettings>> settings = read_log_settings(files, kDataDir);
   // An intact file of another version is not corrupt, because a corrupt one would be replaced.
   const bool is_intact = text.empty() || text.ends_with('\n');
-  if (is_intact && !text.starts_with("version=1\n")) {
-    require(!options.ok() && options.error().code == ErrorCode::kUnsupportedFormat);
+  if (is_intact && !text.starts_with("version=1\n") && !text.starts_with("version=2\n")) {
+    require(!settings.ok() && settings.error().code == ErrorCode::kUnsupportedFormat);
     return;
   }
-  if (!is_valid(options.status())) return;
-  const std::vector<std::byte> encoded = encode_settings(options->value());
+  if (!is_valid(settings.status())) return;
+  const auto encode = [](const LogSettings& one) {
+    return encode_settings(one.options, one.origin);
+  };
+  const std::vector<std::byte> encoded = encode(settings->value());
   put_file(files, kSettingsFile, {reinterpret_cast<const char*>(encoded.data()), encoded.size()});
-  require(encode_settings(load_settings(files, kDataDir).value().value()) == encoded);
+  require(encode(read_log_settings(files, kDataDir).value().value()) == encoded);
 }
 
 void read_catalog(FileSystem& /*files*/, const std::string& text) {

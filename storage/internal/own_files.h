@@ -99,7 +99,7 @@ inline constexpr auto kOwnFiles = [] {
       {kLogStartsCopyFile, kName, kStore, kState, kOmits},
       {kHighWatermarksCopyFile, kName, kStore, kState, kOmits},
       {kCleanerOffsetsCopyFile, kName, kStore, kState, kOmits},
-      {kPendingSettingsPrefix, kPrefix, kStore, kState, kCopies},
+      {kPendingSettingsPrefix, kPrefix, kStore, kOther, kCopies},  // it has two versions
       {kBucketFileName, kName, kStore, kState, kCopies},
       {kBucketUrlFileName, kName, kStore, kState, kOmits},
       {kRunFileName, kName, kStore, kState, kOmits},
@@ -120,7 +120,7 @@ inline constexpr auto kOwnFiles = [] {
       {kTopicsFileName, kName, kBroker, kState, kCopies},
       {kDeletedTopicPrefix, kPrefix, kBroker, kOther, kOmits},
       {kDeletionNotePrefix, kPrefix, kBroker, kState, kOmits},
-      {kSecurityFileName, kName, kBroker, kOther, kOmits},  // `oncelog checkpoint` adds it
+      {kSecurityFileName, kName, kBroker, kOther, kCopies},  // with mode 0600
       {kSecurityMarkerName, kName, kBroker, kOther, kCopies},
       {kMemberFile, kName, kBroker, kState, kOmits},
       {kInSyncTimesFileName, kName, kBroker, kState, kOmits},

@@ -44,21 +44,11 @@ Result<ListedTopics> index_topics(const std::vector<TopicOptions>& topics) {
   return listed;
 }
 
-/// Kafka keeps a log's settings elsewhere, so the default retention could delete records that their
-/// owner has kept on purpose.
-void keep_records_without_settings(StoreCore& store, LogOpener::Request& request) {
-  if (!request.changes.config.emplace("retention.ms", "-1").second) return;
-  store.events().emit(StoreEvent::Kind::kWarning, request.name,
-                      "the log has no stored settings, so its records do not expire; to change "
-                      "that, name retention.ms for its topic");
-}
-
 /// The stored settings of a listed topic's partitions.
 struct StoredTopic {
   /// For a new partition. If the others differ, one that keeps more records decides.
   std::shared_ptr<const LogSettings> inherited;
   std::shared_ptr<ListedTopic> listed;
-  std::set<TopicPartition> without_settings;
   std::int32_t partitions = 0;
 };
 
@@ -76,10 +66,7 @@ Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPart
     ONCELOG_TRY_ASSIGN(std::optional<LogSettings> found, store.find_settings(*name, &listed));
     last.insert(listed.begin(), listed.end());
     has_settings = has_settings || found.has_value();
-    if (!found) {  // see keep_records_without_settings
-      stored.without_settings.insert(*name);
-      found = LogSettings{{.retention_ms = -1}, {.named = {{"retention.ms", "-1"}}}};
-    }
+    if (!found) found.emplace();  // the defaults keep every record
     if (!stored.inherited || keeps_more_records(found->options, stored.inherited->options)) {
       stored.inherited = std::make_shared<const LogSettings>(*found);
       inherited = std::move(listed);
@@ -108,7 +95,7 @@ void warn_of_moved_keys(const StoreCore& store, const TopicOptions& topic, std::
 
 /// Opens all logs in one batch, so that they share their flushes.
 Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
-  const std::vector<TopicPartition> existing = store.closed_logs();
+  const std::vector<TopicPartition> existing = store.closed_and_lost_logs();
   std::set<TopicPartition> names(existing.begin(), existing.end());
   std::map<std::string, StoredTopic> stored;
   for (const auto& [name, topic] : topics) {
@@ -122,15 +109,16 @@ Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
       const StoredTopic& topic = stored.at(name.topic);
       wanted.push_back({.name = name, .inherited = topic.inherited, .listed = topic.listed});
       wanted.back().changes.config = listed->second.config;
-      if (topic.without_settings.contains(name))
-        keep_records_without_settings(store, wanted.back());
     } else if (!is_coordinator_topic(name.topic)) {
       ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> settings, store.find_settings(name));
       if (settings) wanted.push_back({name});
     }
   }
-  for (const OpenOutcome& outcome : store.open_batch(wanted, LogOpener::Mode::kOpenOrCreate))
-    ONCELOG_TRY(outcome.log.status());
+  for (const OpenOutcome& outcome : store.open_batch(wanted, LogOpener::Mode::kOpenOrCreate)) {
+    // The program may not use a log that it has not listed. An event has reported the damage.
+    const bool is_damaged = !outcome.log.ok() && outcome.log.error().code == ErrorCode::kDamaged;
+    if (!is_damaged || topics.contains(outcome.name.topic)) ONCELOG_TRY(outcome.log.status());
+  }
   for (const auto& [name, topic] : topics)
     warn_of_moved_keys(store, topic, stored.at(name).partitions);
   return {};

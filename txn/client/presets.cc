@@ -7,7 +7,6 @@ namespace oncelog {
 
 StoreOptions application_preset(std::string path) {
   StoreOptions options = broker_preset({std::move(path)});
-  options.named_cleanup_only = true;
   options.listener = print_problem;
   return options;
 }

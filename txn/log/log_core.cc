@@ -287,7 +287,8 @@ bool LogCore::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
       bytes > metadata_.options().message_bytes_max)
     return false;
   const AppendPlacer::Incoming incoming{bytes, accepted_end(), env_.clock->wall_ms() + kMarginMs};
-  return !roller_.placer().roll_needed(incoming, metadata_.options(), *env_.clock) &&
+  return !roller_.placer().roll_needed(incoming, metadata_.options(), env_.settings_user,
+                                       *env_.clock) &&
          writer->can_stage(bytes, others_bytes);
 }
 
@@ -398,9 +399,10 @@ Task<Status> LogCore::reconfigure(SettingsChange change) {
   const Admission admission = co_await gate_.enter(LogOperation::kSettings);
   ONCELOG_CO_TRY(lifecycle_.check_open());
   const LogSettings before = settings_.get();
-  const Result<LogSettings> next = settings_after(before, change, env_.clock->wall_ms());
+  const Result<LogSettings> next =
+      settings_after(before, change, env_.settings_user, env_.clock->wall_ms());
   ONCELOG_CO_TRY(next.status());
-  const LogOptions options = options_in_force(*next, env_.named_cleanup_only);
+  const LogOptions options = options_in_force(*next, env_.settings_user);
   ONCELOG_CO_TRY(check_tiering(options));
   if (options.segment_index_bytes != metadata_.options().segment_index_bytes) {
     co_return make_error(ErrorCode::kInvalidArgument,
@@ -408,7 +410,8 @@ Task<Status> LogCore::reconfigure(SettingsChange change) {
   }
   const Status stored = co_await store_settings(*next, options);
   if (stored.ok()) {
-    env_.check_settings(name(), change.is_by_value() ? metadata_.options() : options, options);
+    env_.check_settings(name(), change.is_by_value() ? metadata_.options() : options, options,
+                        env_.settings_user);
     settings_.set({with_replica_modes(next->options), next->origin});
     apply_options(with_replica_modes(options));
   } else if (change.origin) {  // the caller's own copy has the change

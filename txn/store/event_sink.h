@@ -25,8 +25,9 @@ class EventSink {
   EventSink(const StoreOptions& options, Shard& shard) : options_(options), shard_(shard) {}
 
   bool has_listener() const { return options_.listener != nullptr; }
-  /// Whether the listener is `print_problem`, so that an event runs none of the program's code.
+  /// Whether events are only printed, so that an event runs none of the program's code.
   bool only_prints() const {
+    if (!has_listener()) return shard_.io().has_threads();
     const auto* const function = options_.listener.target<decltype(&print_problem)>();
     return function != nullptr && *function == print_problem;
   }
@@ -34,18 +35,14 @@ class EventSink {
     return shard_.metrics().events(static_cast<std::size_t>(kind));
   }
 
+  /// Without a listener it prints at once, so that the problems of a failed open are not lost. The
+  /// simulator prints nothing, because it repeats a program thousands of times.
   void emit(StoreEvent::Kind kind, const TopicPartition& name, std::string message) const {
     shard_.metrics().count_event(static_cast<std::size_t>(kind));
-    if (!has_listener()) return;
+    if (!has_listener() && !shard_.io().has_threads()) return;
     StoreEvent event{kind, name, std::move(message), shard_.io().clock().wall_ms()};
+    if (!has_listener()) return print_problem(event);
     shard_.call_back([this, queued = std::move(event)] { options_.listener(queued); });
-  }
-  /// Warns that records may be lost. Without a listener, it prints to standard error, except in the
-  /// simulator, which repeats a program thousands of times.
-  void warn_of_loss(const TopicPartition& name, const std::string& message) const {
-    emit(StoreEvent::Kind::kWarning, name, message);
-    if (!has_listener() && shard_.io().has_threads())
-      print_problem({StoreEvent::Kind::kWarning, name, message, shard_.io().clock().wall_ms()});
   }
   /// For a warning that any shard may find, and that a store reports only once.
   void warn_once(std::string message) const {

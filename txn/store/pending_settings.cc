@@ -54,8 +54,7 @@ void PendingSettings::load(FileSystem& files, const std::string& data_dir,
                            const std::vector<DirEntry>& entries) {
   for (const std::string& name : pending_settings_in(entries)) {
     const auto read = read_settings_file(files, data_dir, name);
-    by_file_name_.emplace(
-        name, read.ok() && *read ? as_seen_by_library(**read) : LogSettings{{.retention_ms = -1}});
+    by_file_name_.emplace(name, read.ok() && *read ? as_seen_by_library(**read) : LogSettings());
   }
 }
 

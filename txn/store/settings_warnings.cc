@@ -38,10 +38,10 @@ void warn_of_shorter_retention(const EventSink& events, const TopicPartition& na
     add_if_lower("delete.retention.ms", &LogOptions::delete_retention_ms);
   }
   if (replaced.empty()) return;
-  events.warn_of_loss(name,
-                      "the given options replace the stored " + replaced +
-                          ", so records can be deleted earlier; if that is unintended, a program "
-                          "can change single settings with Store::open_log_with or Log::configure");
+  events.emit(StoreEvent::Kind::kWarning, name,
+              "the given options replace the stored " + replaced +
+                  ", so records can be deleted earlier; if that is unintended, a program "
+                  "can change single settings with Store::open_log_with or Log::configure");
 }
 
 void SettingsWarnings::check_size_limit(const TopicPartition& name, const LogOptions& log) {
@@ -61,30 +61,10 @@ void SettingsWarnings::check_size_limit(const TopicPartition& name, const LogOpt
 }
 
 void SettingsWarnings::check(const TopicPartition& name, const LogOptions& before,
-                             const LogOptions& log) {
+                             const LogOptions& log, SettingsUser user) {
   if (options_.maintenance || has_internal_settings(name)) return;
   warn_of_shorter_retention(events_, name, before, log);
-  if (options_.named_cleanup_only) check_size_limit(name, log);
-  const bool sets_time = log.retention_ms >= 0 && log.retention_ms != LogOptions().retention_ms;
-  const bool sets_local =
-      log.remote_storage_enable && (log.local_retention_ms >= 0 || log.local_retention_bytes >= 0);
-  const bool sets_retention =
-      log.cleanup_delete && (sets_time || log.retention_bytes >= 0 || sets_local);
-  const bool runs_retention = options_.background && options_.retention_interval_ms > 0;
-  if (sets_retention && !runs_retention && !warned_of_retention_.exchange(true)) {
-    events_.emit(StoreEvent::Kind::kWarning, name,
-                 "retention.ms or retention.bytes is set, but this store deletes old segments only "
-                 "when apply_retention is called; set background and retention_interval_ms "
-                 "(log.retention.check.interval.ms) to run it in the background");
-  }
-  const bool runs_compaction = options_.background && options_.compaction_interval_ms > 0;
-  if (log.cleanup_compact && !runs_compaction && !warned_of_compaction_.exchange(true)) {
-    events_.emit(StoreEvent::Kind::kWarning, name,
-                 "cleanup.policy includes compact, but this store compacts only when compact is "
-                 "called; set background and compaction_interval_ms (log.cleaner.backoff.ms) to "
-                 "run it in the "
-                 "background");
-  }
+  if (user == SettingsUser::kLibrary) check_size_limit(name, log);
 }
 
 }  // namespace oncelog

@@ -1,9 +1,8 @@
-// Warns of cleanup settings that a store does not act on by itself, or that replace safer ones.
+// Warns of cleanup settings that replace safer ones, or that have less effect than they suggest.
 //
 // THREADS  any thread.
 #pragma once
 
-#include <atomic>
 #include <set>
 #include <string>
 
@@ -12,6 +11,7 @@
 #include "oncelog/types.h"
 
 #include "storage/base/thread_annotations.h"
+#include "txn/log/settings/settings_rules.h"
 #include "txn/store/event_sink.h"
 
 namespace oncelog {
@@ -26,8 +26,8 @@ class SettingsWarnings {
   SettingsWarnings(const StoreOptions& options, const EventSink& events)
       : options_(options), events_(events) {}
 
-  /// A setting without effect is reported once per store, for the first log that it concerns.
-  void check(const TopicPartition& name, const LogOptions& before, const LogOptions& log);
+  void check(const TopicPartition& name, const LogOptions& before, const LogOptions& log,
+             SettingsUser user);
 
  private:
   /// Warns once for each topic and pair of values.
@@ -35,8 +35,6 @@ class SettingsWarnings {
 
   const StoreOptions& options_;
   const EventSink& events_;
-  std::atomic<bool> warned_of_retention_{false};
-  std::atomic<bool> warned_of_compaction_{false};
   Mutex mutex_;
   std::set<std::string> reported_size_limits_ ONCELOG_GUARDED_BY(mutex_);
 };

@@ -34,7 +34,7 @@ struct Stored {
 };
 
 struct Retention {
-  std::int64_t ms = kWeek;
+  std::int64_t ms = -1;
   bool is_named = false;
 
   bool keeps_more_than(std::int64_t other) const { return other >= 0 && (ms < 0 || ms > other); }
@@ -97,9 +97,8 @@ struct Model {
   std::int64_t now = 0;
   std::vector<Partition> partitions = {};
   std::optional<std::int64_t> last_listed = {};
-  bool is_application = true;  // the store was opened with `application_preset`
 
-  void open_store(std::size_t count, std::optional<std::int64_t> listed, bool as_application) {
+  void open_store(std::size_t count, std::optional<std::int64_t> listed) {
     std::optional<Retention> most;
     for (const Partition& partition : partitions) {
       if (!most || partition.retention.keeps_more_than(most->ms)) most = partition.retention;
@@ -110,16 +109,11 @@ struct Model {
       if (listed &&
           (listed != last_listed || !retention.is_named || !retention.keeps_more_than(*listed)))
         retention = {*listed, true};
-      if (as_application && !retention.is_named) retention = {-1, true};
     }
     if (listed) last_listed = listed;
-    is_application = as_application;
-  }
-  std::int64_t retention_in_force(const Partition& partition) const {
-    return is_application && !partition.retention.is_named ? -1 : partition.retention.ms;
   }
   bool may_delete(const Partition& partition, const Input& input) const {
-    return retention_in_force(partition) >= 0 && now - input.time >= retention_in_force(partition);
+    return partition.retention.ms >= 0 && now - input.time >= partition.retention.ms;
   }
   bool may_expire(const Stored& stored) const {
     return stored.partitions == 0 && now - stored.time >= kWeek;

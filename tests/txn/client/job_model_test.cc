@@ -141,12 +141,11 @@ class Sequence {
   }
 
   Status open_store(std::size_t partitions) {
-    const bool as_application = !one_in(4);
     // A second program may list the topic without settings.
     const std::optional<std::int64_t> listed = one_in(4) ? std::nullopt : listed_;
-    note("open: application, partitions, listed", as_application, partitions, listed.value_or(0));
+    note("open: partitions, listed", partitions, listed.value_or(0));
     io_ = std::make_shared<SimIo>(disk_, SimOptions{random_(), clock_});
-    StoreOptions options = as_application ? application_preset("/d") : broker_preset({"/d"});
+    StoreOptions options = application_preset("/d");
     options.io = io_;
     options.driver = Driver::kCaller;
     options.background = false;
@@ -157,7 +156,7 @@ class Sequence {
     TopicOptions topic{"in", static_cast<std::int32_t>(partitions)};
     if (listed) topic.config["retention.ms"] = std::to_string(*listed);
     ONCELOG_TRY_ASSIGN(backend_, Backend::open(options, {topic, {"out"}}));
-    model_.open_store(partitions, listed, as_application);
+    model_.open_store(partitions, listed);
     for (std::size_t index = 0; index < partitions; ++index) {
       ONCELOG_TRY_ASSIGN(logs_.emplace_back(), backend_.store->find_log(input(index)));
       ONCELOG_TRY(log(index).flush());  // recovery may repeat a marker
@@ -205,9 +204,8 @@ class Sequence {
   Status apply_retention() {
     for (std::size_t index = 0; index < logs_.size(); ++index) {
       Partition& partition = model_.partitions[index];
-      ONCELOG_TRY(require(log(index).options().retention_ms == model_.retention_in_force(partition),
-                          "a wrong retention is in force in ",
-                          model_.is_application ? "an application" : "broker_preset"));
+      ONCELOG_TRY(require(log(index).options().retention_ms == partition.retention.ms,
+                          "a wrong retention is in force"));
       if (!model_.fails_on_loss) continue;
       ONCELOG_TRY(log(index).apply_retention().status());
       const Offset start = log(index).offsets().log_start;

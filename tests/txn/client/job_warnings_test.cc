@@ -13,7 +13,6 @@ namespace {
 class JobWarnings : public BackendFixture {
  protected:
   void SetUp() override {
-    machine_.options().named_cleanup_only = true;
     machine_.options().listener = [seen = seen_](const StoreEvent& event) {
       if (event.kind == StoreEvent::Kind::kWarning) seen->push_back(event.message);
     };

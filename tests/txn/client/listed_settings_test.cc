@@ -12,12 +12,11 @@ using Config = std::map<std::string, std::string>;
 
 class ListedSettings : public ::testing::Test {
  protected:
-  Status open(const std::vector<TopicOptions>& topics, bool as_application = true) {
+  Status open(const std::vector<TopicOptions>& topics) {
     ONCELOG_TRY(backend_.close());
     StoreOptions options = machine_.options();
     options.data_dirs = {"/data"};
     options.reserve_bytes = 0;
-    options.named_cleanup_only = as_application;
     options.io =
         std::make_shared<FaultIo>(std::shared_ptr<Io>(&machine_.io(), [](Io*) {}), faults_);
     options.listener = [this](const StoreEvent& event) {
@@ -49,31 +48,17 @@ class ListedSettings : public ::testing::Test {
   Backend backend_;
 };
 
-TEST_F(ListedSettings, KeepAnApplicationsRecordsUnderAnyOpener) {
-  ASSERT_OK(open({{"t"}, {"unlisted"}}, false));
-  const LogWithOrigin served{{{"served", 0}}, {.defaults = SettingsDefaults::kBroker}};
+TEST_F(ListedSettings, LeaveTheOriginOfABrokersTopic) {
+  ASSERT_OK(open({}));
+  const LogWithOrigin served{{{"t", 0}, {.retention_ms = 5}},
+                             {.defaults = SettingsDefaults::kBroker}};
   ASSERT_OK(create_logs_as(*backend_.store, {served}).at(0).log);
-  const SettingsOrigin of_broker = stored("served").origin;
-
-  ASSERT_OK(open({{"t"}, {"served"}}));
-  ASSERT_OK(open({{"t"}}, false));
-
-  EXPECT_EQ(log()->options().retention_ms, -1);
-  EXPECT_EQ(stored("unlisted").options.retention_ms, LogOptions().retention_ms);
-  EXPECT_EQ(stored("served").origin, of_broker);
-}
-
-TEST_F(ListedSettings, StoreTheUnlimitedRetentionLaterIfTheDiskIsFull) {
-  create_unlisted({});
-  ASSERT_OK(faults_->add({.file = "*tmp*settings", .times = -1, .sys_errno = ENOSPC}));
+  const SettingsOrigin of_broker = stored().origin;
 
   ASSERT_OK(list({}));
-  EXPECT_OK(log()->configure({{"retention.bytes", "5"}}));
-  EXPECT_EQ(stored().options.retention_ms, LogOptions().retention_ms);
 
-  faults_->clear();
-  ASSERT_OK(backend_.close());
-  EXPECT_EQ(stored().options.retention_ms, -1);
+  EXPECT_EQ(log()->options().retention_ms, -1);
+  EXPECT_EQ(stored().origin, of_broker);
 }
 
 TEST_F(ListedSettings, DoNotUndoALongerRetentionUntilTheyChange) {
@@ -138,7 +123,7 @@ TEST_F(ListedSettings, ReplaceOnlyAnAddedPartitionsDefaultAfterAListWithoutThem)
   ASSERT_OK(list({{"retention.ms", "5"}}));
   for (const std::int32_t partition : {1, 2})
     ASSERT_OK(backend_.store->open_log_with({"t", partition}, {}));
-  ASSERT_OK(open({{"t", 4}}, false));
+  ASSERT_OK(open({{"t", 4}}));
   ASSERT_OK(log(2)->configure({{"retention.ms", "9"}}));
 
   ASSERT_OK(list({{"retention.ms", "5"}}, 3));

@@ -48,9 +48,9 @@ TEST(AppendPlacer, RollsAtTheLargestSegmentSizeH065) {
   AppendPlacer::Incoming too_long{101, 10, SimClock::kStartMs};
   AppendPlacer::Incoming huge{kSegmentBytesMax, 10, SimClock::kStartMs};
 
-  EXPECT_FALSE(nearly_full.roll_needed(fits, options, clock));
-  EXPECT_TRUE(nearly_full.roll_needed(too_long, options, clock));
-  EXPECT_TRUE(nearly_full.roll_needed(huge, options, clock));
+  EXPECT_FALSE(nearly_full.roll_needed(fits, options, SettingsUser::kLibrary, clock));
+  EXPECT_TRUE(nearly_full.roll_needed(too_long, options, SettingsUser::kLibrary, clock));
+  EXPECT_TRUE(nearly_full.roll_needed(huge, options, SettingsUser::kLibrary, clock));
 }
 
 // H-076: the first acknowledgement in a new segment depends on its name being durable. The strict

@@ -1,5 +1,6 @@
 // A log records which settings were named, whose defaults it follows, and their revisions.
 #include <cerrno>
+#include <tuple>
 
 #include <gtest/gtest.h>
 
@@ -15,7 +16,7 @@ namespace {
 using Config = std::map<std::string, std::string>;
 
 const TopicPartition kLog{"t", 0};
-constexpr StateFile kFile{.name = "oncelog.settings"};
+constexpr StateFile kFile{.name = "oncelog.settings", .version_line = "version=2"};
 
 class NamedSettings : public ::testing::Test {
  protected:
@@ -53,15 +54,26 @@ TEST_F(NamedSettings, NeverIncludeABrokersDefault) {
   EXPECT_EQ(stored().origin.named, (Config{{"flush.ms", "6"}, {"segment.ms", "5"}}));
 }
 
-TEST_F(NamedSettings, NeverIncludeTheDefaultRetentionOfExplicitOptions) {
-  ASSERT_OK(create_as_broker({.retention_ms = -1})->set_options({.segment_ms = 5}));
+TEST_F(NamedSettings, LeaveABrokersDefaultsForAnUnlimitedRetentionThatIsPassedByValue) {
+  create_as_broker({.retention_ms = -1});
+  restart();
+  ASSERT_OK(open()->set_options({.segment_ms = 5, .retention_ms = -1}));
   EXPECT_EQ(stored().origin.named, (Config{{"segment.ms", "5"}}));
   EXPECT_EQ(stored().origin.defaults, SettingsDefaults::kLibrary);
 }
 
-TEST_F(NamedSettings, CanBeTheOnlyOnesThatRemoveRecords) {
+TEST_F(NamedSettings, IncludeARetentionThatEqualsTheBrokersDefault) {
+  create_as_broker({.retention_ms = 99});
+  restart();
+  EXPECT_EQ(machine_.store().stored_options(kLog)->retention_ms, -1);
+  const LogOptions options{.retention_ms = 99};
+  EXPECT_EQ(machine_.store().open_log(kLog, options).value()->options().retention_ms, 99);
+  restart();
+  EXPECT_EQ(open()->options().retention_ms, 99);
+}
+
+TEST_F(NamedSettings, AreTheOnlyOnesThatRemoveRecords) {
   create_as_broker({.retention_ms = 99, .cleanup_compact = true});
-  machine_.options().named_cleanup_only = true;
   restart();
   const auto log = open();
   EXPECT_FALSE(keeps_more_records({.retention_ms = -1}, log->options()));
@@ -71,21 +83,44 @@ TEST_F(NamedSettings, CanBeTheOnlyOnesThatRemoveRecords) {
   EXPECT_EQ(stored().options.retention_ms, 99);
 }
 
-TEST_F(NamedSettings, AreStoredInLinesThatEarlierReleasesIgnore) {
+TEST_F(NamedSettings, AreStoredAfterTheValues) {
   open({{"retention.ms", "5"}});
   const std::string lines = kFile.load(files(), "/data/t-0").value().lines;
-  EXPECT_EQ(lines.substr(lines.find("preallocate")),
-            "preallocate=hash=14187993994167245020\n"
-            "preallocate=revisions=1.library.11041199820866910984\n"
-            "preallocate=defaults=library\npreallocate=named:retention.ms=5\n");
+  EXPECT_EQ(lines.substr(lines.find("defaults")),
+            "defaults=library\nrevisions=1.library.11041199820866910984\nnamed:retention.ms=5\n");
 }
 
-TEST_F(NamedSettings, AreDerivedFromValuesThatWereChangedWithoutTheirOrigin) {
-  open({{"retention.ms", "5"}, {"retention.bytes", "-1"}});
-  std::string lines = kFile.load(files(), "/data/t-0").value().lines;
-  lines.at(lines.find("=5\n") + 1) = '6';
-  ASSERT_OK(kFile.save(files(), "/data/t-0", lines));
-  EXPECT_EQ(stored().origin, (SettingsOrigin{.named = {{"retention.ms", "6"}}}));
+TEST_F(NamedSettings, AreDerivedFromTheValuesOfAFileWithoutAnOrigin) {
+  open();
+  for (const auto& [line, is_named, in_force] :
+       {std::tuple("retention.ms=604800000", false, -1), std::tuple("retention.ms=-1", true, -1),
+        std::tuple("retention.ms=6\npreallocate=hash=1\npreallocate=defaults=broker", true, 6)}) {
+    ASSERT_OK(StateFile{.name = kFile.name}.save(files(), "/data/t-0", line));
+    restart();
+    EXPECT_EQ(stored().origin.named.contains("retention.ms"), is_named) << line;
+    EXPECT_EQ(open()->options().retention_ms, in_force) << line;
+  }
+}
+
+TEST_F(NamedSettings, RollInTimeForTheRetentionExceptUnderABroker) {
+  constexpr TimestampMs kHourMs = 3'600'000;
+  const auto count_segments = [this](const std::shared_ptr<Log>& log) {
+    for (TimestampMs minutes = 0; minutes < 360; minutes += 25) {
+      RecordBatchBuilder builder;
+      builder.add({.timestamp_ms = minutes * 60'000, .key = "k", .value = "v"});
+      EXPECT_OK(log->append(std::move(builder).finish()));
+    }
+    EXPECT_EQ(stored().options.segment_ms, log->options().segment_ms);
+    const std::size_t count = machine_.paths_with(".log").size();
+    EXPECT_OK(machine_.store().delete_log(kLog));
+    return count;
+  };
+  EXPECT_EQ(count_segments(open()), 1U);
+  EXPECT_EQ(count_segments(open({{"retention.ms", "1"}})), 5U);
+  EXPECT_EQ(count_segments(open({{"retention.ms", std::to_string(3 * kHourMs)}})), 2U);
+  EXPECT_EQ(count_segments(open({{"retention.ms", "1"}, {"segment.ms", "1"}})), 15U);
+  EXPECT_EQ(count_segments(open({{"retention.ms", "1"}, {"cleanup.policy", "compact"}})), 1U);
+  EXPECT_EQ(count_segments(create_as_broker({.retention_ms = 1})), 1U);
 }
 
 TEST_F(NamedSettings, ThatKeepMoreFailOnAFullDisk) {

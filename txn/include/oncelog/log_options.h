@@ -20,15 +20,17 @@ namespace oncelog {
 inline constexpr std::int64_t kUnlimited = std::numeric_limits<std::int64_t>::max();
 
 struct LogOptions {
-  std::int64_t segment_bytes = 1073741824;      ///< segment.bytes, 14..2^31-1: roll size
-  std::int64_t segment_ms = 604800000;          ///< segment.ms, >= 1: roll by record timestamps
+  std::int64_t segment_bytes = 1073741824;  ///< segment.bytes, 14..2^31-1: roll size
+  /// segment.ms, >= 1: roll by record timestamps. With "delete" in cleanup.policy, a shorter
+  /// retention.ms rolls earlier, but not within an hour.
+  std::int64_t segment_ms = 604800000;
   std::int64_t segment_jitter_ms = 0;           ///< segment.jitter.ms, >= 0
   std::int64_t segment_index_bytes = 10485760;  ///< segment.index.bytes, >= 4
   std::int64_t index_interval_bytes = 4096;     ///< index.interval.bytes, >= 0
   std::int64_t message_bytes_max = 1048588;     ///< max.message.bytes: one batch as stored
   std::int64_t flush_messages = kUnlimited;     ///< flush.messages, >= 1
   std::int64_t flush_ms = kUnlimited;           ///< flush.ms, >= 0
-  std::int64_t retention_ms = 604800000;        ///< retention.ms, -1: none
+  std::int64_t retention_ms = -1;               ///< retention.ms, -1: none
   std::int64_t retention_bytes = -1;            ///< retention.bytes, -1: none
   std::int64_t file_delete_delay_ms = 60000;    ///< file.delete.delay.ms, >= 0
   bool cleanup_delete = true;                   ///< cleanup.policy has "delete"

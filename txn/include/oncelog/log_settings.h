@@ -71,7 +71,7 @@ bool keeps_more_records(const LogOptions& first, const LogOptions& second);
 LogOptions keeping_records_of(LogOptions options, const LogOptions& other);
 
 /// The settings in a partition directory as their writer stored them, or nothing if it has none.
-/// In those of an earlier release, the values that differ from the library's defaults are named.
+/// If the file has no origin, the values that differ from its release's defaults are named.
 ///
 /// Errors:
 /// - kDamaged: the file is corrupt.
@@ -98,9 +98,12 @@ struct LogWithOrigin {
   SettingsOrigin origin = {};
 };
 /// Opens exactly these existing logs, and sets their settings. On a full disk those take effect,
-/// and are stored later. Errors, for each log: those of `Store::open_logs` and `set_log_settings`.
+/// and are stored later. Until such a log is closed, it behaves as in Kafka: a retention or policy
+/// that is not named applies too, and retention.ms does not shorten segment.ms.
+///
+/// Errors, for each log: those of `Store::open_logs` and `set_log_settings`.
 std::vector<OpenOutcome> open_logs_as(Store& store, const std::vector<LogWithOrigin>& logs);
-/// As `Store::create_logs`.
+/// As `Store::create_logs`, for logs that behave like those of `open_logs_as`.
 std::vector<OpenOutcome> create_logs_as(Store& store, const std::vector<LogWithOrigin>& logs);
 
 /// Leaves a topic's settings in a data directory, for its partitions that are offline. When the

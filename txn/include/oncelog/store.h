@@ -121,7 +121,8 @@ class Store : public std::enable_shared_from_this<Store> {
  public:
   /// Locks the data directories, replays journals left by a crash and durably removes the
   /// clean-shutdown markers. It opens no log. Unknown directories are kept and listed in `notes`.
-  /// It stores the format version, after which releases before 0.2.0 refuse the directories.
+  /// It stores the format version, after which releases before 0.2.0 refuse the directories. Kafka
+  /// refuses them until a clean `close` or `oncelog recover`.
   ///
   /// A directory that is missing, or whose disk fails, is taken offline with a kDirectoryFailed
   /// event, and the store opens with the others. Its logs are offline until it returns or is
@@ -133,7 +134,8 @@ class Store : public std::enable_shared_from_this<Store> {
   ///   ids, or one has been retired. With `verify_identity`: a meta.properties has another cluster
   ///   or node id, version 0, or the directory.id of another directory.
   /// - kNotFound: `must_exist` is set and there is no store, or `verify_identity` is set without a
-  ///   `cluster_id` and no directory is formatted.
+  ///   `cluster_id` and no directory is formatted, or a new store would be below a mount point that
+  ///   /etc/fstab lists and that is not mounted.
   /// - kLocked: another store or process has locked a directory.
   /// - kPolicyViolation: a directory is an unfinished backup or restore.
   /// - kAlreadyExists: two data directories contain the same partition.
@@ -155,8 +157,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kInvalidArgument: the name or an option is invalid, or the caller is a callback.
   /// - kNotFound: the log does not exist, and `if_missing` is kFail.
   /// - kAlreadyExists: the log is open, or is being opened or deleted.
-  /// - kDamaged: recovery found corruption (see `LogOptions::on_damage`), or the stored settings
-  ///   are corrupt.
+  /// - kDamaged: recovery found corruption (see `LogOptions::on_damage`), the stored settings are
+  ///   corrupt, or records are known to be lost and nobody has accepted that; see recorded_loss.h.
   /// - kPolicyViolation: the options would turn tiered storage off without
   ///   remote.log.delete.on.disable.
   /// - kIo, kDiskFull: I/O failed, or the log or its data directory is offline.
@@ -164,9 +166,8 @@ class Store : public std::enable_shared_from_this<Store> {
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name,
                                         IfMissing if_missing = IfMissing::kCreate);
   /// As above with exactly these options, which replace all stored settings, also those left at
-  /// their default. So `{.durability = ...}` resets retention.ms to seven days, and retention then
-  /// deletes older records. Prefer `open_log_with`. A shorter retention is reported in a kWarning
-  /// event, or on standard error if the store has no listener.
+  /// their default. So `{.durability = ...}` turns a stored retention or compaction off, which
+  /// `open_log_with` would keep. A shorter retention is reported in a kWarning event.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options,
                                         IfMissing if_missing = IfMissing::kCreate);
   /// As `open_log(name)` with options. The log keeps every stored setting that `options.config`
@@ -187,7 +188,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotOpen: the store is closed.
   Result<LogOptions> stored_options(const TopicPartition& name);
   /// Concurrently opens all logs that exist and are not open. A null `options_of` selects the
-  /// stored settings of each; otherwise its result replaces them.
+  /// stored settings of each; otherwise its result replaces them. A log that has lost its directory
+  /// has an outcome too, unless it is a replica.
   ///
   /// Errors, for each log:
   /// - those of `open_log`.
@@ -288,7 +290,8 @@ class Store : public std::enable_shared_from_this<Store> {
   Status back_up(const std::string& data_dir);
   /// Closes a log and deletes its directory. Pages that were already fetched remain readable. If
   /// its data directory was left out of `data_dirs`, the files are set aside when that returns.
-  /// Its objects in the bucket are kept for other replicas; see `delete_remote`.
+  /// Its objects in the bucket are kept for other replicas; see `delete_remote`. Deleting a log
+  /// that has lost its directory accepts that loss.
   ///
   /// Errors:
   /// - kInvalidArgument: the caller is a callback.

@@ -28,14 +28,13 @@ enum class Driver : std::uint8_t {
 enum class CommitStrategy : std::uint8_t {
   kPerLog,  ///< each log syncs its active segment
   /// The commits of all logs share one write and one sync of `oncelog.journal`. The newest batches
-  /// are served from memory, and segments are written later, in large pieces. After a crash, open
-  /// the directory with oncelog or run `oncelog recover` first: until then Kafka refuses to start.
+  /// are served from memory, and segments are written later, in large pieces.
   kSharedJournal,
 };
 
 struct StoreOptions {
-  /// Kafka's log.dirs. Each is created if new, and locked. Relative paths are resolved against
-  /// the working directory at the time of `Store::open`.
+  /// Kafka's log.dirs. Each is locked, and created if new, with mode 0770 less the umask. Relative
+  /// paths are resolved against the working directory at the time of `Store::open`.
   std::vector<std::string> data_dirs = {};
   std::shared_ptr<Io> io = nullptr;  ///< null: make_system_io()
   Driver driver = Driver::kOwnThread;
@@ -43,12 +42,12 @@ struct StoreOptions {
   /// the space of deleted records and compaction of the internal topics.
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
-  /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
-  /// 15000. The first run is after at most 30 s, except for expiry, which an open applies anyway.
-  /// Each shard compacts its logs one at a time, the dirtiest first.
-  std::int64_t retention_interval_ms = 0;
-  std::int64_t producer_expiry_interval_ms = 0;
-  std::int64_t compaction_interval_ms = 0;
+  /// `compact` run on every open log; 0 disables one, and `maintenance` all three. The first run
+  /// is after at most 30 s, except for expiry, which an open applies anyway. Each shard compacts
+  /// its logs one at a time, the dirtiest first.
+  std::int64_t retention_interval_ms = 300'000;
+  std::int64_t producer_expiry_interval_ms = 600'000;
+  std::int64_t compaction_interval_ms = 15'000;
   /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
   std::size_t open_files_max = 1024;
   /// Logs that `open_logs` recovers concurrently, 1..64. With many logs it raises this to eight per
@@ -62,7 +61,7 @@ struct StoreOptions {
   std::string cluster_id = {};
   std::int32_t node_id = 0;
   /// Receives events. Like any callback, it must not make blocking calls of this library.
-  /// Without one, warnings of a replaced retention or of unsent records go to standard error.
+  /// Without one, warnings and errors go to standard error, except in the simulator.
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
   /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
@@ -76,7 +75,8 @@ struct StoreOptions {
   std::int64_t reserve_bytes = 16 << 20;
   /// For tools that modify single logs of a stopped broker. The store keeps `*-delete` directories
   /// and checkpointed high watermarks, saves an invalid checkpoint file before replacing it, and
-  /// leaves no new meta.properties or lock file in a directory that already has partitions.
+  /// leaves no new meta.properties or lock file in a directory that already has partitions. It
+  /// opens logs that have a recorded loss.
   bool maintenance = false;
   /// Shards for each data directory, 1..64. A shard handles the appends of its logs on one core,
   /// with its own I/O queue, background threads and journal. Logs are assigned to shards in turn
@@ -109,9 +109,6 @@ struct StoreOptions {
   /// depends on it. 0 disables it.
   std::int64_t close_maintenance_ms = 5000;
   RemoteOptions remote = {};  ///< tiered storage
-  /// Retention and compaction act only by a retention.ms, retention.bytes or cleanup.policy that
-  /// someone named, and never by a default. `Log::options` shows the limits that are in force.
-  bool named_cleanup_only = false;
 };
 
 }  // namespace oncelog

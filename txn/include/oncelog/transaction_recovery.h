@@ -54,8 +54,8 @@ class TransactionRecovery {
   /// Unless there is an obstacle, durably completes the stored decisions and aborts the undecided
   /// transactions. Keeps prepared transactions and those of other clients. Opens the logs that it
   /// needs with `open`, or else with their stored settings, and leaves them open. Call it once;
-  /// after an error or a crash, start again with a new object. Without an obstacle, it removes the
-  /// directory `run_oncelog_recover_first.transactions`, which stops Kafka. Errors:
+  /// after an error or a crash, start again with a new object. Once they have ended, a clean
+  /// `Store::close` lets Kafka start again. Errors:
   /// - kAlreadyExists: the store has a transaction coordinator.
   /// - kIo: a marker or a record could not be written.
   /// - Those of the open, Log::fetch and Log::flush.

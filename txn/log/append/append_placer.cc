@@ -34,13 +34,11 @@ AppendPlacer::AppendPlacer(const SidecarSegment& summary, const SegmentIndexes& 
       time_capacity_(indexes.time->capacity()) {}
 
 bool AppendPlacer::roll_needed(const Incoming& incoming, const LogOptions& options,
-                               Clock& clock) const {
+                               SettingsUser user, Clock& clock) const {
   if (size_ > options.segment_bytes - incoming.bytes) return true;
   if (size_ > kSegmentBytesMax - incoming.bytes) return true;
   if (size_ > 0) {
-    const std::int64_t roll_ms = options.cleanup_compact
-                                     ? std::min(options.segment_ms, options.max_compaction_lag_ms)
-                                     : options.segment_ms;
+    const std::int64_t roll_ms = roll_time_ms(options, user);
     const std::int64_t limit_ms =
         roll_ms - jitter_of(base_offset_, std::min(options.segment_jitter_ms, roll_ms));
     // Clamp a negative timestamp, which cannot cause a roll, so that the difference cannot

@@ -17,6 +17,7 @@
 
 #include "index/sidecar.h"
 #include "txn/log/segment/log_segment.h"
+#include "txn/log/settings/settings_rules.h"
 
 namespace oncelog {
 
@@ -33,7 +34,8 @@ class AppendPlacer {
   };
   /// Whether a new segment has to begin before `incoming` is placed.
   /// Reads the clock only for a segment whose first batch has no timestamp.
-  bool roll_needed(const Incoming& incoming, const LogOptions& options, Clock& clock) const;
+  bool roll_needed(const Incoming& incoming, const LogOptions& options, SettingsUser user,
+                   Clock& clock) const;
 
   /// Accounts for one batch. Returns true if it gets an offset index entry, in which case it may
   /// get a time index entry too.

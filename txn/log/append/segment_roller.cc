@@ -45,7 +45,7 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   incoming.bytes = bytes;
   incoming.last_offset = op.input.batches.back().header.last_offset();
   incoming.max_timestamp = op.input.max_timestamp;
-  if (!placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) return;
+  if (!placer_.roll_needed(incoming, metadata_.options(), env_.settings_user, *env_.clock)) return;
   const Offset first = op.input.batches.front().header.base_offset;
   Offset new_base = derived_files_.base_for(std::max(first, writer_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;

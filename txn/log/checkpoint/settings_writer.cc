@@ -42,7 +42,7 @@ Task<Status> SettingsWriter::write(const LogSettings& settings, LogOptions& stor
     if (std::exchange(is_first, false)) {
       const auto read = read_log_settings(*env_.files, directory);
       if (read.ok() && *read) {
-        stored = options_in_force(**read, env_.named_cleanup_only);
+        stored = options_in_force(**read, env_.settings_user);
         if (may_skip && are_same_settings(**read, settings)) return FileUpdate{directory};
       }
     }

@@ -47,8 +47,6 @@ void keep_more_records(const CleanupSetting& setting, const LogSettings& stored,
   if (setting_keeps_more(setting, stored.options, listed) &&
       (is_chosen || !setting_keeps_more(setting, listed, stored.options))) {
     listing.config.erase(name);
-    // Unless it is named, an application would replace this retention with an unlimited one.
-    if (is_library_default && name == "retention.ms") listing.config[name] = stored_value;
     listing.warnings.push_back({"the listed " + name + '=' + value +
                                     " does not replace the stored " + stored_value +
                                     ", which keeps more records",
@@ -91,8 +89,7 @@ ListedValues first_listing() {
 }
 
 Result<Listing> resolve_listing(const std::map<std::string, std::string>& config,
-                                const LogSettings* stored, const ListedValues& last,
-                                bool named_cleanup_only) {
+                                const LogSettings* stored, const ListedValues& last) {
   LogOptions listed;
   ONCELOG_TRY(apply_config(listed, config));
   const SettingsOrigin origin = stored != nullptr ? stored->origin : SettingsOrigin();
@@ -110,9 +107,6 @@ Result<Listing> resolve_listing(const std::map<std::string, std::string>& config
     if (stored != nullptr && (before == last.end() || before->second == value))
       keep_more_records(setting, *stored, listed, before != last.end(), listing);
   }
-  if (named_cleanup_only && origin.defaults == SettingsDefaults::kLibrary &&
-      !origin.named.contains("retention.ms"))
-    listing.pins_retention = listing.config.emplace("retention.ms", "-1").second;
   return listing;
 }
 

@@ -60,15 +60,12 @@ struct Listing {
   std::map<std::string, std::string> config;  ///< the settings to change
   ListedValues listed;                        ///< to store with them
   std::vector<ListingWarning> warnings;
-  /// `config` has retention.ms=-1 only to store the value that `named_cleanup_only` puts in force.
-  bool pins_retention = false;
 };
 
 /// Those of a topic that has never had settings.
 ListedValues first_listing();
 /// `stored` is null for a log without settings. Errors: those of `apply_config`.
 Result<Listing> resolve_listing(const std::map<std::string, std::string>& config,
-                                const LogSettings* stored, const ListedValues& last,
-                                bool named_cleanup_only);
+                                const LogSettings* stored, const ListedValues& last);
 
 }  // namespace oncelog

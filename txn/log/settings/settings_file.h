@@ -18,8 +18,7 @@
 
 namespace oncelog {
 
-/// An origin without a history is left out.
-std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin = {},
+std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin,
                                        const ListedValues& listed = {});
 /// As `read_log_settings`, for a file of any name. Sets `listed`, unless it is null.
 Result<std::optional<LogSettings>> read_settings_file(FileSystem& files,

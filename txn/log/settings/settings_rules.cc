@@ -70,24 +70,19 @@ void name_given_settings(const SettingValues& config, LogSettings& next) {
 /// The caller has passed a whole `LogOptions`, so only a changed value counts as set explicitly.
 /// Otherwise passing `Log::options` back would turn a broker's defaults into the topic's own
 /// values.
-void name_changed_settings(const LogOptions& before, LogSettings& next) {
+void name_changed_settings(const LogOptions& before, SettingsUser user, LogSettings& next) {
   const SettingValues previous = all_setting_values(before);
   const SettingValues values = all_setting_values(next.options);
-  if (values == previous) return;
   SettingsOrigin& origin = next.origin;
   const auto is_default = [&values](const std::string& name) {
     return values.at(name) == default_setting_values().at(name);
   };
-  const auto is_reset = [&](const std::string& name) {
-    return is_default(name) && values.at(name) != previous.at(name);
-  };
-  // A program may pass a fresh `LogOptions` for a broker's topic, which resets the retention or the
-  // policy to the library's default. If the default of seven days then counted as set explicitly, a
-  // broker would delete older records, although the program may never have run retention. So the
-  // log switches to the library's defaults, and only the other values count as set explicitly.
-  const bool leaves_broker = origin.defaults == SettingsDefaults::kBroker &&
-                             is_default("retention.ms") &&
-                             (is_reset("retention.ms") || is_reset("cleanup.policy"));
+  // A program may pass an unlimited retention for a broker's topic. That is the library's default,
+  // so it is not named, but the broker's default must not replace it. The log therefore switches to
+  // the library's defaults, and the other values count as set explicitly.
+  const bool leaves_broker = user == SettingsUser::kLibrary &&
+                             origin.defaults == SettingsDefaults::kBroker &&
+                             is_default("retention.ms") && !origin.named.contains("retention.ms");
   if (leaves_broker) origin.defaults = SettingsDefaults::kLibrary;
   for (const auto& [name, value] : values) {
     if (value == previous.at(name) && (!leaves_broker || is_default(name))) continue;
@@ -95,6 +90,20 @@ void name_changed_settings(const LogOptions& before, LogSettings& next) {
     origin.named[name] = value;
     if (is_default(name) && origin.defaults == SettingsDefaults::kLibrary) origin.named.erase(name);
   }
+}
+
+/// A broker's default is not in force for the library, so a caller that passes the same value has
+/// chosen it.
+void name_limits_not_in_force(LogSettings& next) {
+  const LogOptions& given = next.options;
+  const LogOptions in_force = options_in_force(next, SettingsUser::kLibrary);
+  const auto name = [&](const char* setting) {
+    next.origin.named[setting] = stored_config(given).at(setting);
+    next.origin.kept.erase(setting);
+  };
+  if (given.retention_ms != in_force.retention_ms) name("retention.ms");
+  if (given.retention_bytes != in_force.retention_bytes) name("retention.bytes");
+  if (given.min_compaction_lag_ms != in_force.min_compaction_lag_ms) name("cleanup.policy");
 }
 
 }  // namespace
@@ -149,7 +158,7 @@ Status check_origin(const SettingsOrigin& origin) {
 }
 
 Result<LogSettings> settings_after(const LogSettings& current, const SettingsChange& change,
-                                   TimestampMs now_ms) {
+                                   SettingsUser user, TimestampMs now_ms) {
   ONCELOG_TRY_ASSIGN(const LogOptions options, change.compute(current.options));
   ONCELOG_TRY(validate(options));
   const SettingsHistory& history = current.origin.history;
@@ -168,7 +177,8 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
     // revision, that copy would count as later than this call, and replace its value.
     is_news = !change.config->empty() && !history.empty() && history.back().writer != writer;
   } else {
-    name_changed_settings(current.options, next);
+    name_changed_settings(current.options, user, next);
+    if (user == SettingsUser::kLibrary) name_limits_not_in_force(next);
   }
   if (!is_news && next.origin == current.origin) return next;
   std::string seed = std::to_string(now_ms);
@@ -182,13 +192,6 @@ bool are_same_settings(const LogSettings& one, const LogSettings& other) {
   return one.origin == other.origin && stored_config(one.options) == stored_config(other.options);
 }
 
-SettingValues non_default_config(const LogOptions& options) {
-  SettingValues values = stored_config(options);
-  std::erase_if(
-      values, [](const auto& one) { return default_setting_values().at(one.first) == one.second; });
-  return values;
-}
-
 LogSettings as_seen_by_library(LogSettings stored) {
   if (stored.origin.defaults != SettingsDefaults::kLibrary) return stored;
   stored.origin.kept.clear();
@@ -197,14 +200,23 @@ LogSettings as_seen_by_library(LogSettings stored) {
   return stored;
 }
 
-LogOptions options_in_force(const LogSettings& settings, bool named_cleanup_only) {
-  if (!named_cleanup_only) return settings.options;
+LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
+  if (user == SettingsUser::kBroker) return settings.options;
   const SettingValues& named = settings.origin.named;
   LogOptions allowed = settings.options;
   if (!named.contains("retention.ms")) allowed.retention_ms = -1;
   if (!named.contains("retention.bytes")) allowed.retention_bytes = -1;
   if (!named.contains("cleanup.policy")) allowed.cleanup_compact = false;
   return keeping_records_of(settings.options, allowed);
+}
+
+std::int64_t roll_time_ms(const LogOptions& options, SettingsUser user) {
+  constexpr std::int64_t kHourMs = 3'600'000;
+  std::int64_t roll_ms = options.segment_ms;
+  if (options.cleanup_compact) roll_ms = std::min(roll_ms, options.max_compaction_lag_ms);
+  if (user == SettingsUser::kLibrary && options.cleanup_delete && options.retention_ms >= 0)
+    roll_ms = std::min(roll_ms, std::max(options.retention_ms, kHourMs));
+  return roll_ms;
 }
 
 }  // namespace oncelog

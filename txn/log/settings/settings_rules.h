@@ -1,6 +1,7 @@
 // How a call changes the settings of a log, and which of them are in force. No I/O.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -9,6 +10,9 @@
 #include "oncelog/log_settings.h"
 
 namespace oncelog {
+
+/// A log that is opened with an origin is a broker's, which has its own defaults.
+enum class SettingsUser : std::uint8_t { kLibrary, kBroker };
 
 /// Computes a log's options from its current ones.
 using OptionsChange = std::function<Result<LogOptions>(const LogOptions&)>;
@@ -27,16 +31,19 @@ SettingsChange settings_replaced_by(const LogOptions& options,
                                     std::optional<SettingsOrigin> origin = {});
 /// Errors: kInvalidArgument.
 Result<LogSettings> settings_after(const LogSettings& current, const SettingsChange& change,
-                                   TimestampMs now_ms);
+                                   SettingsUser user, TimestampMs now_ms);
 /// Errors: kInvalidArgument if the settings file could not hold it.
 Status check_origin(const SettingsOrigin& origin);
 bool are_same_settings(const LogSettings& one, const LogSettings& other);
 
-/// The stored settings that differ from the library's defaults.
-std::map<std::string, std::string> non_default_config(const LogOptions& options);
-/// A broker suspends the library's default retention while it serves a log. This restores it.
+/// Removes a broker's overrides from a log that follows the library's defaults, and the seven days
+/// that were the default up to release 0.1.9.
 LogSettings as_seen_by_library(LogSettings stored);
-/// See `StoreOptions::named_cleanup_only`.
-LogOptions options_in_force(const LogSettings& settings, bool named_cleanup_only);
+/// For the library, retention and compaction act only by a retention.ms, retention.bytes or
+/// cleanup.policy that someone has named.
+LogOptions options_in_force(const LogSettings& settings, SettingsUser user);
+/// How far the timestamps of a segment may extend. Retention deletes only whole segments, so the
+/// library rolls in time for it.
+std::int64_t roll_time_ms(const LogOptions& options, SettingsUser user);
 
 }  // namespace oncelog

@@ -15,6 +15,7 @@
 #include "storage/writer/commit_pipeline.h"
 #include "txn/datadir/data_dir.h"
 #include "txn/log/segment/log_segment.h"
+#include "txn/log/settings/settings_rules.h"
 #include "txn/shard/checkpoint_queue.h"
 #include "txn/shard/maintenance_queue.h"
 #include "txn/shard/shard.h"
@@ -51,10 +52,11 @@ struct LogEnvironment : LogPlacement {
   CodecWorkers* codecs = nullptr;
   RemoteServices* remote = nullptr;
   bool saves_epochs_first = false;  ///< see AppendPreparer
-  bool named_cleanup_only = false;  ///< see StoreOptions
+  SettingsUser settings_user = SettingsUser::kLibrary;
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
   /// Called with the options of a log that was opened or reconfigured.
-  std::function<void(const TopicPartition&, const LogOptions& before, const LogOptions& now)>
+  std::function<void(const TopicPartition&, const LogOptions& before, const LogOptions& now,
+                     SettingsUser)>
       check_settings;
 };
 
