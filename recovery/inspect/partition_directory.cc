@@ -105,8 +105,8 @@ std::string describe_journal_guard(const DirEntry& entry, const std::vector<DirE
 std::string reason_to_skip(const std::string& name) {
   if (is_broker_directory(name)) return "internal broker directory";
   if (name == kTransactionGuard) {
-    return "prevents Kafka from starting while a Producer's transaction may be open; run `oncelog "
-           "recover` on all data directories together";
+    return "prevents Kafka from starting until a clean close, or until `oncelog "
+           "recover` has run on all data directories together";
   }
   const auto parsed = parse_directory_name(name);
   if (!parsed) return "not named <topic>-<partition>";

@@ -20,9 +20,9 @@ std::optional<RecordedLoss> parse_loss_file_name(std::string_view name);
 
 /// Whether a file of this name records a loss, or is a mark that can reveal one.
 bool is_loss_record(std::string_view name);
-/// As `list_recorded_losses`, for a log whose offsets the caller knows.
+/// As `list_recorded_losses`, for a log whose start offset the caller knows.
 Result<std::vector<RecordedLoss>> list_log_losses(FileSystem& files, const std::string& directory,
-                                                  Offset log_start, Offset log_end);
+                                                  Offset log_start);
 
 /// The records are durable when it returns. REQUIRES: each finding has a last offset.
 Status record_losses(FileSystem& files, const std::string& directory,

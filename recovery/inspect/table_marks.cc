@@ -43,11 +43,11 @@ Result<TableMarks> TableMarks::load(FileSystem& files, const std::string& direct
   return among(entries);
 }
 
-std::vector<RecordedLoss> TableMarks::losses(Offset log_start, Offset log_end) const {
+std::vector<RecordedLoss> TableMarks::losses(Offset log_start) const {
   std::vector<RecordedLoss> found;
   if (!accepted_start) return found;
   if (is_recreated) found.push_back({kNoOffset, kNoOffset, std::string(kRecreatedFile)});
-  if (*accepted_start < log_start && log_start < log_end)
+  if (*accepted_start < log_start)
     found.push_back({*accepted_start, log_start - 1, table_start_name(*accepted_start)});
   return found;
 }

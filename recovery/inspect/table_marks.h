@@ -1,7 +1,7 @@
 // The files by which a partition directory shows whether a table has lost state.
 //
 //   oncelog-table-start-<offset>  a table uses the log, and has accepted this log start offset
-//   oncelog-recreated             the directory replaces one that was missing
+//   oncelog-recreated             release 0.1.9 created the directory in place of a missing one
 //
 // FORMAT  As in recorded_loss.h, the name of an empty file is the whole record.
 // THREADS  any thread; calls block.
@@ -27,9 +27,8 @@ struct TableMarks {
   static Result<TableMarks> load(FileSystem& files, const std::string& directory);
 
   bool has_table() const { return accepted_start.has_value(); }
-  /// The losses that the marks reveal in a log with these offsets. There are none without a table.
-  /// A log whose records were all deleted is a reset, and not a loss.
-  std::vector<RecordedLoss> losses(Offset log_start, Offset log_end) const;
+  /// The losses that the marks reveal in a log with this start. There are none without a table.
+  std::vector<RecordedLoss> losses(Offset log_start) const;
 
   std::optional<Offset> accepted_start;  ///< the lowest, if files of several copies were mixed
   bool is_recreated = false;

@@ -337,7 +337,7 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
 }
 
 void Verifier::finish(const RecoveryPlan& plan) {
-  for (const RecordedLoss& loss : table_marks_.losses(plan.log_start, plan.log_end))
+  for (const RecordedLoss& loss : table_marks_.losses(plan.log_start))
     report_recorded(loss);
   report_losses(plan);
   finish_names(plan);

@@ -34,7 +34,7 @@ std::string journaled_records() {
   std::string records;
   for (const std::string& partition : partitions) {
     if (!fs::exists(partition)) continue;
-    const tools::ProgramRun run = tools::run_program("consume " + partition + " --offsets");
+    const tools::ProgramRun run = tools::run_program("consume " + partition + " --offsets --read-uncommitted");
     EXPECT_EQ(run.exit_code, 0) << partition << ": " << run.errors;
     records += run.out;
   }

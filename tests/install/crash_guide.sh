@@ -115,12 +115,13 @@ part_lines() {
 part_blocks() {
   part_lines --fs ext4
   expect 2 'changed no file' lose_power echo true --fs ext4
-  STATES=1 expect 2 '^INCOMPLETE: the check accepts' lose_power 'touch file; echo' true --fs ext4 --strict
+  STATES=1 expect 2 '^INCOMPLETE: the check accepts' lose_power 'touch file; echo' true --fs ext4
   expect 0 '^INCOMPLETE: the default limit' oncelog torture run --crash power --fs ext4 --states 1 \
-    --workload 'touch file; sync .; echo; sleep 600' --check '! read -r _ || [ -e file ]'
+    --accept-gap no_lines --workload 'touch file; sync .; echo; sleep 600' --check '! read -r _ || [ -e file ]'
   # This workload calls io_uring_setup, and fails while its system calls are recorded.
   STATES=1 expect 0 'using the block recorder' lose_power \
-    'touch file; perl -e "syscall(425, 0, 0)"; ! grep -q "^TracerPid:.[1-9]" /proc/$$/status' true
+    'touch file; perl -e "syscall(425, 0, 0)"; ! grep -q "^TracerPid:.[1-9]" /proc/$$/status' true \
+    --accept-gap no_lines --accept-gap check
   local unprivileged=(setpriv --bounding-set -sys_admin --inh-caps -sys_admin)
   expect 1 'using --fs journaled' "${unprivileged[@]}" oncelog torture run --fs ext4 --keep kept \
     --workload 'echo order >file; echo' --check '! read -r _ || [ -s file ]'

@@ -52,7 +52,6 @@ Result<std::shared_ptr<LogCore>> open_changelog(Store& store, const std::string&
         .at(topic);
   }
   if (!count.ok()) {
-    if (count.error().code != ErrorCode::kNotOpen) ONCELOG_TRY(check_changelog_is_new(core, name));
     // Tombstones, markers, recent records and replaced files would otherwise outweigh the state. A
     // broker's defaults replace only the settings that are not named.
     ONCELOG_TRY(store.open_log_with(name, {.config = {{"cleanup.policy", "compact"},

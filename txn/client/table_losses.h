@@ -9,8 +9,6 @@
 
 namespace oncelog {
 
-/// Call before a changelog is created. kDamaged if it has existed, and was not deleted.
-Status check_changelog_is_new(const StoreCore& store, const TopicPartition& name);
 /// kDamaged if the changelog has lost records, until an operator accepts that. Otherwise stores its
 /// start, which later calls compare with.
 Status check_changelog_is_whole(StoreCore& store, const std::shared_ptr<LogCore>& log);

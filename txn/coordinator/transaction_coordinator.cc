@@ -6,7 +6,6 @@
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/shard/shard_calls.h"
 #include "txn/store/internal_logs.h"
-#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -28,17 +27,6 @@ Status check_options(const CoordinatorOptions& options) {
   if (options.cluster->timeout_ms >= 1) return {};
   return make_error(ErrorCode::kInvalidArgument, "cluster.timeout_ms must be at least 1, got " +
                                                      std::to_string(options.cluster->timeout_ms));
-}
-
-/// The guard only stops Kafka, so it never fails the startup.
-void admit_kafka(Store& store) {
-  StoreCore& core = *StoreCore::of(store);
-  if (!has_transaction_guard(core)) return;
-  const Status removed = remove_transaction_guard_if_listed(store);
-  if (removed.ok()) return;
-  core.events().emit(StoreEvent::Kind::kWarning, {},
-                     "Kafka cannot open this store until `oncelog recover` has completed: " +
-                         to_string(removed.error()));
 }
 
 }  // namespace
@@ -64,7 +52,6 @@ Result<std::shared_ptr<TransactionCoordinator>> TransactionCoordinator::open(
     return std::move(opened).error();
   }
   ONCELOG_TRY(wait_for_status(store_core->shard(), [&](const Done& done) { core->start(done); }));
-  if (!options.cluster) admit_kafka(*store);
   return std::make_shared<TransactionCoordinator>(store_core, core);
 }
 

@@ -11,7 +11,6 @@
 #include "txn/coordinator/orphans.h"
 #include "txn/coordinator/transaction_survey.h"
 #include "txn/shard/shard_calls.h"
-#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -128,10 +127,7 @@ Result<TransactionRecoveryReport> TransactionRecovery::finish(const OpenLog& ope
   TransactionPlan plan = survey_->plan();
   if (!plan.obstacles.empty())
     return TransactionRecoveryReport{.obstacles = std::move(plan.obstacles)};
-  if (plan.transactions.empty()) {
-    if (plan.is_guarded) ONCELOG_TRY(remove_transaction_guard(core));
-    return TransactionRecoveryReport{};
-  }
+  if (plan.transactions.empty()) return TransactionRecoveryReport{};
   std::vector<std::shared_ptr<Log>> logs;
   for (const TopicPartition& name : plan.logs) {
     Result<std::shared_ptr<Log>> log = store_->find_log(name);
@@ -148,7 +144,6 @@ Result<TransactionRecoveryReport> TransactionRecovery::finish(const OpenLog& ope
   }
   for (const std::shared_ptr<Log>& log : logs)
     ONCELOG_TRY(log->flush());
-  if (plan.is_guarded) ONCELOG_TRY(remove_transaction_guard(core));
   return TransactionRecoveryReport{.ended = std::move(plan.transactions)};
 }
 

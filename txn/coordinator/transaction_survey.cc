@@ -42,7 +42,6 @@
 #include "txn/coordinator/transaction_rules.h"
 #include "txn/records/name_partition.h"
 #include "txn/store/internal_logs.h"
-#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -230,8 +229,10 @@ TransactionPlan TransactionSurvey::plan() const {
     return entry.first >= kFirstLocalProducerId && !entry.second.open.empty() &&
            !recorded_.contains(entry.first);
   });
-  planned.is_guarded = has_transaction_guard(store_);
-  if (records_.empty() && !has_unknown_writer && !planned.is_guarded) return planned;
+  const bool may_hide_one = store_.was_interrupted() &&
+                            std::ranges::count(store_.data_dirs(), DataDirSummary::State::kFailed,
+                                               &DataDirSummary::state) > 0;
+  if (records_.empty() && !has_unknown_writer && !may_hide_one) return planned;
   const std::vector<std::string> general = store_obstacles();
   planned.obstacles.insert(planned.obstacles.begin(), general.begin(), general.end());
   return planned;

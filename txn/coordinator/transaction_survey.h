@@ -21,8 +21,6 @@ struct TransactionPlan {
   std::set<std::string> abandoned;  ///< the ids whose own record must be completed or aborted
   std::set<TopicPartition> logs;    ///< all that may be written
   std::vector<std::string> obstacles;
-  /// The store has a transaction guard. Without obstacles, the survey has then seen every log.
-  bool is_guarded = false;
 };
 
 class TransactionSurvey {

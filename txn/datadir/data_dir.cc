@@ -8,11 +8,13 @@
 #include <span>
 #include <utility>
 
+#include "recovery/inspect/missing_logs.h"
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/base/unique_number.h"
 #include "storage/base/xxh3.h"
+#include "storage/internal/private_files.h"
 #include "storage/journal/journal_file.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
@@ -41,7 +43,7 @@ bool is_unwritable(const Error& error) {
 
 /// Creates the missing components of a path and makes all components durable. Existing ones may be
 /// left by a process that crashed before it synced them.
-Status make_directories(FileSystem& files, const std::string& path) {
+Status make_directories(FileSystem& files, const std::string& path, bool is_data_dir) {
   const Result<FileStat> stat = files.stat(path);
   if (stat.ok() && stat->type != FileType::kDirectory)
     return make_error(ErrorCode::kIo, "not a directory").at(path);
@@ -51,10 +53,11 @@ Status make_directories(FileSystem& files, const std::string& path) {
   if (parent.empty()) {
     parent = "/";
   } else if (slash != std::string::npos) {
-    ONCELOG_TRY(make_directories(files, parent));
+    const bool is_same = path.ends_with('/') || path.ends_with("/.");
+    ONCELOG_TRY(make_directories(files, parent, is_data_dir && is_same));
   }
   if (!stat.ok()) {
-    Status made = files.make_directory(path);
+    Status made = is_data_dir ? make_private_directory(files, path) : files.make_directory(path);
     if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made;
   }
   Status synced = files.sync_directory(parent);
@@ -89,7 +92,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
   const bool is_missing = !lock.ok() && lock.error().code == ErrorCode::kNotFound;
   if (!lock.ok()) {
     // The lock file is created last, so its presence proves that the directory's name is durable.
-    ONCELOG_TRY(make_directories(files, options.path));
+    ONCELOG_TRY(make_directories(files, options.path, true));
     ONCELOG_TRY(refuse_partition_as_data_dir(files, options.path));
     lock = files.open(lock_path, OpenMode::kCreate);
   }
@@ -282,6 +285,18 @@ bool DataDir::lists(const TopicPartition& name) const {
   return entries.recovery_point || entries.high_watermark || entries.log_start;
 }
 
+bool DataDir::shows_records(const TopicPartition& name) const {
+  const std::lock_guard lock(mutex_);
+  return CheckpointEntries{recovery_points_.offsets, high_watermarks_.offsets, log_starts_.offsets}
+      .show_records(name);
+}
+
+std::vector<TopicPartition> DataDir::logs_with_records() const {
+  const std::lock_guard lock(mutex_);
+  return CheckpointEntries{recovery_points_.offsets, high_watermarks_.offsets, log_starts_.offsets}
+      .logs_with_records();
+}
+
 CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) const {
   const std::lock_guard lock(mutex_);
   const auto find = [&](const Checkpoint& checkpoint) -> std::optional<Offset> {
@@ -455,6 +470,7 @@ Status DataDir::write() {
   ONCELOG_TRY(failure());
   Status written = reserve_.run(Reserve::Use::kDirectory, [this] { return write_files(); });
   last_write_failed_ = !written.ok() && written.error().code != ErrorCode::kDiskFull;
+  if (written.ok()) guard_.create_if_postponed();
   return written;
 }
 
@@ -509,7 +525,7 @@ Status DataDir::write_clean_marker(std::int64_t broker_epoch) {
   if (!was_clean()) {
     ONCELOG_TRY_ASSIGN(const bool has_future,
                        has_partition_in_state(files_, options_.path, DirectoryState::kFuture));
-    if (has_future) return {};
+    if (has_future) return files_.sync_directory(options_.path);
   }
   const std::int64_t epoch = broker_epoch >= 0 ? broker_epoch : options_.broker_epoch;
   const bool keeps_epoch = found_marker_ && epoch < 0 && !has_lost_data_;

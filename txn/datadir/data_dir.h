@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "storage/scheduler/io_scheduler.h"
 #include "txn/datadir/checkpoint_file.h"
 #include "txn/datadir/format_version.h"
+#include "txn/datadir/recovery_guard.h"
 #include "txn/datadir/replayed_journal.h"
 #include "txn/datadir/reserve.h"
 
@@ -91,6 +93,13 @@ class DataDir {
   CheckpointedState checkpointed_state_of(const TopicPartition& name) const;
   /// Whether the offset checkpoints have an entry for the log.
   bool lists(const TopicPartition& name) const;
+  /// Whether they show that it has had records.
+  bool shows_records(const TopicPartition& name) const;
+  std::vector<TopicPartition> logs_with_records() const;
+  /// Whether the loss of a journal was recorded, and not accepted, when that was last checked.
+  bool has_lost_journal() const { return has_lost_journal_; }
+  void set_lost_journal(bool is_lost) { has_lost_journal_ = is_lost; }
+  RecoveryGuard& guard() { return guard_; }
   /// Writes the entries of a journal left by a crash to the segments. The journal is removed once
   /// they are durable; see `replayed_journal`. Call it before `begin`. Errors: I/O errors, and
   /// kDamaged for a journal without a header. Success does not cover
@@ -167,8 +176,8 @@ class DataDir {
   /// Records were removed that the previous broker may have acknowledged, so its epoch must not be
   /// written to the marker again. `lower_high_watermark` detects this for truncations.
   void note_data_loss() { has_lost_data_ = true; }
-  /// Call after everything is closed and written. Writes nothing if the directory was unclean and
-  /// has a future replica, which only Kafka recovers. Unless it is negative, `broker_epoch`
+  /// Call after everything is closed and written. It only syncs the directory if that was unclean
+  /// and has a future replica, which only Kafka recovers. Unless it is negative, `broker_epoch`
   /// replaces that of the options.
   Status write_clean_marker(std::int64_t broker_epoch = -1);
   /// Kafka deletes its lock file at shutdown. In maintenance, this restores that state. Nothing may
@@ -210,6 +219,8 @@ class DataDir {
   const std::unique_ptr<ReplayedJournal> replayed_journal_;
   Reserve reserve_;
   FormatVersion format_{files_, options_.path};
+  RecoveryGuard guard_{files_, options_.path};
+  std::atomic<bool> has_lost_journal_{false};
   std::atomic<bool> has_failed_{false};
   std::atomic<bool> last_write_failed_{false};
   std::atomic<bool> wants_probe_{false};
@@ -227,6 +238,12 @@ class DataDir {
   OffsetCheckpoint uncopied_log_starts_;  // of unopened logs, if the copy was missing or invalid
   Checkpoint high_watermarks_copy_{kHighWatermarksCopyFile, Checkpoint::Layout::kStateFile};
   Checkpoint cleaned_to_copy_{kCleanerOffsetsCopyFile, Checkpoint::Layout::kStateFile};
+};
+
+/// The data directories with logs that need recovery at the next open.
+struct UncleanDirectories {
+  std::set<const DataDir*> all;
+  std::set<const DataDir*> by_this_store;  ///< it has modified such a log
 };
 
 }  // namespace oncelog

@@ -1,8 +1,8 @@
 // The format version of a data directory, by which a release refuses the directories of later ones.
 //
 // INVARIANTS  The version is durable before the directory gets a client's or a leader's batch, or a
-// file in a layout that release 0.1.9 cannot read. A full disk postpones it, and so does an offline
-// tool, so the writer of such a layout must check `is_stored`.
+// file that release 0.1.9 would misread. A full disk postpones it, and so does an offline tool, so
+// the writer of a new layout that 0.1.9 does not refuse by its version must check `is_stored`.
 // FORMAT  docs/internals/file-formats.md#format-version
 // THREADS  any thread. All functions but `is_stored` block.
 #pragma once

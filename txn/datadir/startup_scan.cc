@@ -10,6 +10,7 @@
 
 #include "oncelog/state_file.h"
 
+#include "recovery/inspect/missing_logs.h"
 #include "storage/base/unknown_version.h"
 #include "storage/internal/own_files.h"
 #include "storage/journal/journal_format.h"
@@ -71,7 +72,7 @@ Status check_store_exists(FileSystem& files, const std::vector<std::string>& dat
 }
 
 void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
-  ++data_dirs_;
+  data_dirs_.push_back(&data_dir);
   // A tool that modifies single logs has no use for these notes.
   const auto note_ignored = [&](const std::string& subject) {
     if (!data_dir.is_maintenance()) notes_.push_back(subject + "; ignored");
@@ -111,6 +112,23 @@ bool StartupScan::is_leftover(DirectoryState state, const std::string& directory
   return is_copy.ok() && *is_copy;
 }
 
+void StartupScan::erase_checkpoints(const Leftover& directory) {
+  const std::string renamed = directory.path.substr(directory.path.rfind('/') + 1);
+  std::vector<TopicPartition> names{directory.name};
+  if (renamed.size() == kFileNameBytesMax) {  // the suffix may have truncated the topic's name
+    for (const TopicPartition& name : directory.data_dir->logs_with_records()) {
+      if (is_renamed_directory_of(renamed, name)) names.push_back(name);
+    }
+  }
+  for (const TopicPartition& name : names) {
+    const auto live = partitions_.find(name);
+    for (DataDir* const data_dir : data_dirs_) {
+      if (live == partitions_.end() || std::ranges::count(live->second, data_dir) == 0)
+        data_dir->erase(name);
+    }
+  }
+}
+
 void StartupScan::remove_leftovers() {
   const auto warn = [this](const Status& removed) {
     if (!removed.ok()) notes_.push_back(to_string(removed.error()));
@@ -118,21 +136,24 @@ void StartupScan::remove_leftovers() {
   std::erase_if(directories_, [this](const Leftover& directory) {
     // An incomplete copy is left to the tool that repeats the move, with both directories.
     const DataDir& data_dir = *directory.data_dir;
-    return data_dir.has_failed() || (data_dir.is_maintenance() && data_dirs_ == 1);
+    return data_dir.has_failed() || (data_dir.is_maintenance() && data_dirs_.size() == 1);
   });
   // Once the directory is gone, checkpoints that remained would suggest a lost partition.
+  for (const Leftover& directory : directories_)
+    erase_checkpoints(directory);
+  const auto write_checkpoints = [&] {
+    for (DataDir* const data_dir : data_dirs_) {
+      if (!directories_.empty() && !data_dir->has_failed() && data_dir->dirty())
+        warn(data_dir->write());
+    }
+  };
+  write_checkpoints();
   for (const auto& [data_dir, path, name] : directories_) {
-    const auto live = partitions_.find(name);
-    if (live == partitions_.end() || std::ranges::count(live->second, data_dir) == 0)
-      data_dir->erase(name);
-  }
-  std::set<const DataDir*> written;
-  for (const auto& [data_dir, path, name] : directories_) {
-    if (written.insert(data_dir).second && data_dir->dirty()) warn(data_dir->write());
     // So would entries in the journal, until the catalog has recorded the deletion.
     const Status released = data_dir->replayed_journal().sync_and_release(name);
     warn(released.ok() ? remove_partition_directory(io_.files(), path) : released);
   }
+  write_checkpoints();  // if the disk was full
   for (const Leftover& file : temporary_files_) {
     if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));
   }

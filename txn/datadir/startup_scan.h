@@ -52,10 +52,11 @@ class StartupScan {
     TopicPartition name = {};  // of a directory
   };
   bool is_leftover(DirectoryState state, const std::string& directory) const;
+  void erase_checkpoints(const Leftover& directory);
 
   Io& io_;
   std::vector<std::string>& notes_;
-  int data_dirs_ = 0;
+  std::vector<DataDir*> data_dirs_;
   Found partitions_;
   std::map<const DataDir*, std::set<TopicPartition>> names_;
   std::vector<Leftover> directories_;  // deleted logs and incomplete copies

@@ -16,11 +16,12 @@
 #include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
+#include "txn/datadir/mount_points.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
-#include "txn/store/transaction_guard.h"
+#include "txn/store/interrupted_parts.h"
 
 namespace oncelog {
 namespace {
@@ -170,17 +171,18 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
       result.missing,
       find_lost_partitions(files, listing, std::move(checkpointed).value(), expected));
   ONCELOG_TRY_ASSIGN(const std::string absolute, files.absolute_path(data_dir));
+  ONCELOG_TRY(check_mounted(io, absolute));
   DataDirCopy destination(files, {listing.data_dir}, absolute);
   ONCELOG_TRY(destination.begin());
   JournalCache source_files(options.source_files != nullptr ? *options.source_files : files);
   CopyOptions cached = options;
   cached.source_files = &source_files;
   Status copied = copy_listed_partitions(io, listing, destination, cached, result);
-  // The copy of a crashed store has the journal's records, but not its guard.
-  if (copied.ok() && !is_data_dir_in_use(files, listing.data_dir) &&
-      needs_transaction_guard(source_files, {listing.data_dir}, GuardFor::kCopy))
-    copied = create_transaction_guard(destination.files(), absolute);
   if (copied.ok()) copied = destination.finish(result.missing);
+  // With a catalog, the store has other data directories, which can hold a transaction's records.
+  if (copied.ok() && result.missing.empty() &&
+      !files.stat(listing.data_dir + '/' + std::string(kCatalogFile)).ok())
+    copied = release_guard_of_copy(files, absolute);
   if (copied.ok()) return result;
   Error error = copied.error();
   error.message += "; the copy is incomplete";

@@ -30,7 +30,12 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
   const TopicPartition& name = *partition.name;
   // The data directory's marker and checkpoints do not cover the metadata log.
   if (is_broker_directory(to_string(name))) return apply(*files_, std::move(repair.plan)).status();
-  if (!std::exchange(has_begun_, true)) ONCELOG_TRY(directory_->mark_unclean());
+  if (!std::exchange(has_begun_, true)) {
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_->list(directory_->path()));
+    directory_->guard().load(entries);
+    ONCELOG_TRY(directory_->guard().create(directory_->reserve()));
+    ONCELOG_TRY(directory_->mark_unclean());
+  }
   ONCELOG_TRY(record_table_truncation(*files_, *repair.plan));
   RecoveryEffects effects;
   effects.before_truncation = [&](Offset end) -> Status {
@@ -55,7 +60,10 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
 Status RepairSession::finish() {
   ONCELOG_TRY(directory_->write());
   if (has_begun_) ONCELOG_TRY(directory_->upgrade_format());
-  return directory_->was_clean() ? directory_->write_clean_marker() : Status{};
+  const bool removes_guard = has_begun_ && !directory_->guard().was_found();
+  if (removes_guard) ONCELOG_TRY(directory_->guard().remove());
+  if (directory_->was_clean()) return directory_->write_clean_marker();
+  return removes_guard ? files_->sync_directory(directory_->path()) : Status{};
 }
 
 }  // namespace oncelog

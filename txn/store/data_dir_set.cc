@@ -18,12 +18,14 @@
 #include "storage/io/held_space.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
+#include "txn/datadir/mount_points.h"
 #include "txn/datadir/node_identity.h"
 #include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/unfinished_copy.h"
+#include "txn/store/interrupted_parts.h"
 #include "txn/store/log_prefetch.h"
+#include "txn/store/loss_report.h"
 #include "txn/store/parallel_for.h"
-#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -69,17 +71,6 @@ std::vector<std::string> paths_of(const std::vector<std::unique_ptr<DataDir>>& d
   return paths;
 }
 
-Status guard_transactions(FileSystem& files, DataDir& data_dir, std::vector<std::string>& notes) {
-  const std::string path = data_dir.path() + '/' + std::string(kTransactionGuard);
-  if (files.stat(path).ok()) return {};
-  ONCELOG_TRY(data_dir.reserve().run(
-      Reserve::Use::kDirectory, [&] { return create_transaction_guard(files, data_dir.path()); }));
-  notes.push_back(path +
-                  ": created, because a Producer's transaction may be open; it stops Kafka, and "
-                  "`oncelog recover` removes it when it has checked all data directories together");
-  return {};
-}
-
 void keep_first_error(Status& first, Status next) {
   if (first.ok()) first = std::move(next);
 }
@@ -97,15 +88,8 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
-  // Other stores leave the transactions to their coordinator, and must not restart more slowly.
-  const bool guards = options_.maintenance &&
-                      needs_transaction_guard(io_.files(), paths_of(data_dirs_), GuardFor::kReplay);
-  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
-    // `prepare` syncs the directory before the replay, which removes the journal's guard.
-    Status prepared = guards ? guard_transactions(io_.files(), *data_dir, notes_) : Status{};
-    if (prepared.ok()) prepared = prepare(*data_dir, identity, recovery, startup);
-    ONCELOG_TRY(isolate_failure(*data_dir, std::move(prepared)));
-  }
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
+    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery, startup)));
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     if (options_.background && !data_dir->has_failed()) {
@@ -143,7 +127,11 @@ Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& sc
   // Only the catalogs of the other directories distinguish a new one from an empty mount point.
   std::vector<std::string> blank;
   for (const std::string& path : options_.data_dirs) {
-    if (options_.data_dirs.size() > 1 && is_blank(io_.files(), path)) {
+    const bool is_only = options_.data_dirs.size() == 1;
+    const Status mounted = check_mounted(io_, path);
+    if (!mounted.ok() && is_blank(io_.files(), path)) {
+      ONCELOG_TRY(is_only ? mounted : mark_unavailable(path, mounted.error()));
+    } else if (!is_only && is_blank(io_.files(), path)) {
       blank.push_back(path);
     } else {
       ONCELOG_TRY(lock_and_scan(path, scan, recovery));
@@ -201,6 +189,7 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   ONCELOG_TRY(check_state_versions(io_.files(), path, *entries));
   if (!is_restoring_) ONCELOG_TRY(refuse_unfinished_copy(path, *entries));
   if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());
+  (*data_dir)->guard().load(*entries);
   data_dirs_.push_back(std::move(*data_dir));
   scan.add(*data_dirs_.back(), *entries);
   pending_settings_.load(io_.files(), path, *entries);
@@ -290,6 +279,8 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   replay.in_parallel = [this](std::size_t count, const std::function<void(std::size_t)>& task) {
     parallel_for(io_, static_cast<std::uint32_t>(count), count, task);
   };
+  // The sync makes the guard durable before anything is modified.
+  ONCELOG_TRY(data_dir.guard().create(data_dir.reserve()));
   // An earlier process may have created, renamed or deleted a log and died before syncing that. The
   // replay discards the entries of a deleted log, so a power loss must not bring the log back.
   ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
@@ -306,6 +297,7 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   ONCELOG_TRY(replayed);
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                      list_recorded_losses(io_.files(), data_dir.path()));
+  data_dir.set_lost_journal(!losses.empty());
   for (const RecordedLoss& loss : losses) {
     notes_.push_back(data_dir.path() + ": " + to_string(loss));
     events_.emit(StoreEvent::Kind::kDamaged, {}, notes_.back());
@@ -331,11 +323,14 @@ Status DataDirSet::format(DataDir& data_dir, const std::optional<MetaProperties>
   return data_dir.mark_unclean();
 }
 
-const DataDir* DataDirSet::find_listing(const TopicPartition& name) const {
-  for (const std::unique_ptr<DataDir>& data_dir : data_dirs()) {
-    if (data_dir->lists(name)) return data_dir.get();
-  }
-  return nullptr;
+Status DataDirSet::check_not_lost(const TopicPartition& name) const {
+  return check_directory_not_lost(io_.files(), data_dirs_, name);
+}
+
+bool DataDirSet::was_interrupted() const {
+  return std::ranges::any_of(data_dirs_, [](const std::unique_ptr<DataDir>& data_dir) {
+    return data_dir->guard().was_found();
+  });
 }
 
 /// False if a log is offline, or has checkpoints but no directory.
@@ -405,8 +400,8 @@ Result<DataDir*> DataDirSet::choose_for_new_log(std::map<const DataDir*, std::si
     return !allowed.empty() && std::ranges::count(allowed, data_dir->path()) == 0;
   };
   const auto rank = [&](const DataDir* data_dir) {
-    return std::tuple(is_excluded(data_dir), data_dir->has_failed(), data_dir->reserve().is_full(),
-                      log_counts[data_dir]);
+    return std::tuple(is_excluded(data_dir), data_dir->has_failed(), data_dir->has_lost_journal(),
+                      data_dir->reserve().is_full(), log_counts[data_dir]);
   };
   DataDir* const best = *std::min_element(
       started_.begin(), started_.end(),
@@ -444,23 +439,52 @@ Status DataDirSet::write_checkpoints() {
   return first;
 }
 
-Status DataDirSet::close(std::set<const DataDir*> unclean, std::int64_t broker_epoch) {
+/// Whether an earlier run may have left a transaction that Kafka would never end.
+bool DataDirSet::may_have_interrupted_transactions(bool has_state_logs) const {
+  const auto is_member = [this](const std::unique_ptr<DataDir>& data_dir) {
+    return io_.files().stat(data_dir->path() + '/' + std::string(kMemberFile)).ok();
+  };
+  // A cluster's coordinators end the transactions of its replicas.
+  if (!was_interrupted() || options_.verify_identity || std::ranges::any_of(data_dirs_, is_member))
+    return false;
+  return !has_state_logs ||
+         std::ranges::count(summaries(), DataDirSummary::State::kFailed, &DataDirSummary::state) >
+             0 ||
+         !are_transactions_listed(io_.files(), paths_of(data_dirs_));
+}
+
+Status DataDirSet::close(UncleanDirectories unclean, bool has_state_logs,
+                         std::int64_t broker_epoch) {
   if (!options_.maintenance) catalog_.propagate();
+  const std::set<const DataDir*> unrecovered = unclean.all;
   // An operator may keep an obsolete copy instead of the log. It was not closed cleanly.
   for (const TopicPartition& name : catalog_.names_with_obsolete_copies()) {
     for (const LogCopy& copy : catalog_.find(name).obsolete)
-      unclean.insert(catalog_.find_directory(copy.directory));
+      unclean.all.insert(catalog_.find_directory(copy.directory));
   }
   Status first;
   // Journals are closed first: the clean-shutdown marker says that the segments are complete.
   for (const std::unique_ptr<DataShard>& shard : shards_)
     keep_first_error(first, shard->journal().close());
   stop_background_work();
+  // Reading the transactions is worthwhile only if a guard can be removed.
+  const bool keeps_found_guards =
+      unrecovered.size() == started_.size() || may_have_interrupted_transactions(has_state_logs);
   for (DataDir* const data_dir : started_) {
-    const bool is_clean = !unclean.contains(data_dir) && !data_dir->replayed_journal().exists();
+    const bool has_journal = data_dir->replayed_journal().exists();
+    const bool is_clean = !unclean.all.contains(data_dir) && !has_journal;
+    const bool keeps_guard =
+        data_dir->guard().was_found()
+            ? keeps_found_guards || has_journal || unrecovered.contains(data_dir)
+            : unclean.by_this_store.contains(data_dir);
     Status written = data_dir->write();
     if (written.ok() && data_dir->has_opened_log()) written = data_dir->upgrade_format();
-    if (written.ok() && is_clean) written = data_dir->write_clean_marker(broker_epoch);
+    if (written.ok() && !keeps_guard) written = data_dir->guard().remove();
+    if (written.ok() && is_clean) {
+      written = data_dir->write_clean_marker(broker_epoch);
+    } else if (written.ok() && !keeps_guard) {
+      written = io_.files().sync_directory(data_dir->path());
+    }
     keep_first_error(first, std::move(written));
   }
   keep_first_error(first, unlock());

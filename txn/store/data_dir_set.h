@@ -47,8 +47,10 @@ class DataDirSet {
 
   /// The directories that could be read, whether or not they have failed since.
   const std::vector<std::unique_ptr<DataDir>>& data_dirs() const { return data_dirs_; }
-  /// The first directory whose offset checkpoints list the log, or null.
-  const DataDir* find_listing(const TopicPartition& name) const;
+  /// For a log that does not exist: kDamaged if it has lost its directory.
+  Status check_not_lost(const TopicPartition& name) const;
+  /// Whether a directory had a guard or a journal at startup.
+  bool was_interrupted() const;
   /// kInvalidArgument for an unknown path; the cause if the directory has failed.
   Result<DataDir*> find_online(const std::string& path) const;
   /// The usable directory with the fewest logs, among `allowed` unless that is empty. kIo if a
@@ -78,8 +80,9 @@ class DataDirSet {
   Status write_checkpoints();
 
   /// Writes the checkpoints, marks all directories but `unclean` as cleanly shut down, and unlocks.
+  /// `has_state_logs` is false if __transaction_state has lost a partition.
   /// REQUIRES: all logs are closed.
-  Status close(std::set<const DataDir*> unclean, std::int64_t broker_epoch);
+  Status close(UncleanDirectories unclean, bool has_state_logs, std::int64_t broker_epoch);
   /// Stops syncing replayed segments, so that an unclean shutdown need not wait for all of them.
   void abandon_replays();
   /// Unlocks without writing checkpoints. REQUIRES: all logs are closed or abandoned.
@@ -100,6 +103,7 @@ class DataDirSet {
   std::map<std::string, std::size_t> count_logs_in_omitted() const;
   Status isolate_failure(DataDir& data_dir, Status status);
   void report_failure(const std::string& path, const Error& error) const;
+  bool may_have_interrupted_transactions(bool has_state_logs) const;
   void stop_background_work();
   Status unlock();
 

@@ -96,7 +96,9 @@ std::int32_t stored_partition_count(const std::vector<LogSummary>& logs, std::st
 std::int32_t resolve_partition_count(const Store& store, std::string_view topic,
                                      std::int32_t requested) {
   if (requested != kPartitionsFromDirectory) return requested;
-  const std::vector<LogSummary> logs = store.logs();
+  std::vector<LogSummary> logs = store.logs();
+  for (const TopicPartition& name : StoreCore::of(store)->lost_logs())
+    logs.push_back({name, {}});
   const std::int32_t stored = stored_partition_count(logs, topic, kDefaultInternalPartitions);
   const bool is_new = std::ranges::none_of(
       logs, [topic](const LogSummary& log) { return log.name.topic == topic; });

@@ -9,7 +9,6 @@
 #include <span>
 #include <string_view>
 
-#include "recovery/inspect/table_marks.h"
 #include "storage/base/assert.h"
 #include "storage/base/xxh3.h"
 #include "storage/scheduler/scheduled_files.h"
@@ -47,8 +46,6 @@ Status stage_new_directory(Io& io, const DataDir& data_dir, bool shares_syncs,
   directory.path = path;
   for (const std::string& empty : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
     ONCELOG_TRY(files.open(path + '/' + empty, OpenMode::kCreateExclusive).status());
-  if (directory.replaces_missing)
-    ONCELOG_TRY(files.open(path + '/' + std::string(kRecreatedFile), OpenMode::kCreate).status());
   if (directory.awaits_bucket) ONCELOG_TRY(mark_unconfirmed(files, path));
   if (!directory.settings.empty()) {
     ONCELOG_TRY(write_file(files, path + '/' + std::string(kSettingsFile), directory.settings,

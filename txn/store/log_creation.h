@@ -30,7 +30,6 @@ struct NewDirectory {
   std::vector<std::byte> settings = {};  ///< the contents of its settings file; empty: none
   bool awaits_bucket = false;            ///< see RemoteState
   bool is_replica = false;               ///< it is created even if the highest partition is not
-  bool replaces_missing = false;         ///< see table_marks.h
   std::string path = {};                 ///< its latest path; empty if it was never created
   bool is_placed = false;                ///< it has its final name, durably only if `status` is ok
   Status status = {};

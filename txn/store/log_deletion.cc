@@ -70,13 +70,23 @@ Status begin_deletion(Io& io, DataDirSet& directories, LogDeletion& deletion) {
   return renamed;
 }
 
+/// kNotFound unless the log has lost its directory.
+Status forget_missing_log(const DataDirSet& directories, const TopicPartition& name) {
+  const bool is_lost = !directories.check_not_lost(name).ok();
+  for (const std::unique_ptr<DataDir>& data_dir : directories.data_dirs()) {
+    if (!data_dir->has_failed() && data_dir->lists(name)) ONCELOG_TRY(data_dir->forget(name));
+  }
+  if (is_lost) return {};
+  return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+}
+
 Status claim_and_rename(Io& io, DataDirSet& directories, LogRegistry& registry,
                         LogDeletion& deletion) {
   const TopicPartition& name = deletion.name;
   ONCELOG_TRY_ASSIGN(deletion.claimed, registry.begin_delete(name));
   RegisteredLog& log = *deletion.claimed;
   ONCELOG_TRY(resume_deletion(io, directories, name, log));
-  if (!log.exists()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
+  if (!log.exists()) return forget_missing_log(directories, name);
   ONCELOG_TRY(begin_deletion(io, directories, deletion));
   deletion.renamed = log.location;
   return {};

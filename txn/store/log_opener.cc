@@ -189,11 +189,13 @@ struct LogOpener::Opening {
   std::vector<std::string_view> temporary_files = {};  // they still have to be renamed
   std::optional<FileChange> sidecar_record = {};       // it still has to be appended
   bool has_placed_files = false;
-  std::int64_t lost_offsets = 0;
+  CommittedLosses losses = {};
   Status status = {};
   CopyOpener manifest = {};
   LogSettings settings = {};
   ListedValues listed = {};
+
+  bool is_replica() const { return options.effective_visibility() == Visibility::kEmbedder; }
 };
 
 LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
@@ -317,13 +319,15 @@ Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) co
                  wanted.is_new || !topic_id};
 }
 
-/// Completes or cleans up a failed deletion, creation or move of this name.
+/// Completes or cleans up a failed deletion, creation or move of this name. Fails if the log has
+/// lost its directory.
 Status LogOpener::finish_earlier_operations(Opening& opening) const {
   RegisteredLog& log = opening.log;
   if (log.is_offline()) return offline_log_error(log.location.directory);
   ONCELOG_TRY(resume_deletion(io_, directories_, opening.name, log));
   Status set_aside = directories_.set_aside_obsolete_copies(opening.name);
   if (!log.exists()) {
+    if (!opening.is_replica()) ONCELOG_TRY(directories_.check_not_lost(opening.name));
     log.is_unclean = true;
     return set_aside;  // a new log must not adopt a remaining copy
   }
@@ -367,6 +371,7 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   ONCELOG_TRY(plan_new_log(opening));
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
                      directories_.choose_for_new_log(log_counts, opening.allowed_dirs));
+  ONCELOG_TRY(check_journal(opening, *data_dir));
   const std::string path = data_dir->path() + '/' + to_string(opening.name);
   const Result<FileStat> found = environment_.files->stat(path);
   if (found.ok()) {
@@ -441,24 +446,39 @@ void LogOpener::create_directories(std::span<Opening> openings) const {
     if (!options_.maintenance)
       directory.settings =
           encode_settings(opening.settings.options, opening.settings.origin, opening.listed);
-    directory.is_replica = opening.options.effective_visibility() == Visibility::kEmbedder;
+    directory.is_replica = opening.is_replica();
     directory.awaits_bucket =
         !opening.is_new && opening.options.remote_storage_enable && !directory.is_replica;
-    // Any log may be a changelog, because its cleanup.policy was stored in the missing directory.
-    directory.replaces_missing = !directory.is_replica && !is_internal_topic(opening.name.topic) &&
-                                 directories_.find_listing(opening.name) != nullptr;
   }
   create_partition_directories(io_, *environment_.shared_sync, created);
   for (std::size_t i = 0; i < created.size(); ++i) {
     new_logs[i]->status = created[i].status;
     if (!created[i].is_placed) continue;
     new_logs[i]->log.location = {created[i].data_dir, created[i].path};
-    const bool warns = new_logs[i]->options.cleanup_compact || new_logs[i]->wanted->listed;
-    if (!created[i].replaces_missing || !warns) continue;
-    events_.emit(StoreEvent::Kind::kWarning, created[i].name,
-                 "the offset checkpoints listed the partition, but its directory was missing; it "
-                 "restarts at offset 0, so restore it or reset its consumers");
   }
+}
+
+/// A replica fetches its records again, and an offline tool repairs the log or accepts the loss.
+bool LogOpener::tolerates_losses(const Opening& opening) const {
+  return opening.is_replica() || options_.maintenance;
+}
+
+Status LogOpener::check_journal(const Opening& opening, DataDir& data_dir) const {
+  return tolerates_losses(opening) ? Status()
+                                   : check_no_lost_journal(*environment_.files, data_dir);
+}
+
+/// Call after recovery is durable. Otherwise the next open would record an accepted loss again.
+Status LogOpener::check_losses(Opening& opening) const {
+  // A log that is read-only cannot reuse the lost offsets.
+  if (!opening.losses.refusal.ok() && !tolerates_losses(opening) && !opening.log.is_damaged) {
+    ONCELOG_TRY(opening.log.location.data_dir->write());
+    opening.log.is_damaged = true;
+    return opening.losses.refusal;
+  }
+  for (const Error& loss : opening.losses.errors)
+    events_.emit(StoreEvent::Kind::kDamaged, opening.name, loss.message);
+  return {};
 }
 
 Status LogOpener::check_and_load(Opening& opening) const {
@@ -470,6 +490,7 @@ Status LogOpener::check_and_load(Opening& opening) const {
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(data_dir.failure());
   ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
+  ONCELOG_TRY(check_journal(opening, data_dir));
   // Two partition directories may be symbolic links to the same place. A broker opens both logs, so
   // its second claim fails. An offline tool may open only one, so it must search for the other
   // link.
@@ -501,9 +522,8 @@ Status LogOpener::check_and_load(Opening& opening) const {
 Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* stored,
                                       TimestampMs now_ms) const {
   const Request& wanted = *opening.wanted;
-  LogSettings before = stored != nullptr ? *stored : LogSettings();
+  const LogSettings before = stored != nullptr ? *stored : LogSettings();
   OpenLogOptions changes = wanted.changes;
-  bool pins_retention = false;
   if (wanted.listed != nullptr) {
     // The other partitions' record would make a log's own default look like an operator's choice.
     const bool inherits = stored == wanted.inherited.get();
@@ -517,8 +537,7 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
         unknown.push_back(name);
       }
     }
-    ONCELOG_TRY_ASSIGN(Listing listing, resolve_listing(changes.config, stored, opening.listed,
-                                                        options_.named_cleanup_only));
+    ONCELOG_TRY_ASSIGN(Listing listing, resolve_listing(changes.config, stored, opening.listed));
     const std::string& directory = opening.log.location.directory;
     for (const ListingWarning& warning : listing.warnings) {
       // A new log has no directory yet, and the partition that it inherits from warns instead.
@@ -529,11 +548,9 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
     opening.listed = std::move(listing.listed);
     for (const std::string& name : unknown)
       opening.listed.erase(name);
-    pins_retention = listing.pins_retention;
   }
-  ONCELOG_TRY_ASSIGN(opening.settings,
-                     settings_after(before, requested_change(wanted, changes), now_ms));
-  if (pins_retention) before.options.retention_ms = -1;  // it was in force already
+  ONCELOG_TRY_ASSIGN(opening.settings, settings_after(before, requested_change(wanted, changes),
+                                                      wanted.user(), now_ms));
   return keeps_more_records(opening.settings.options, before.options);
 }
 
@@ -555,6 +572,7 @@ Status LogOpener::create(Opening& opening) const {
   if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
                      directories_.choose_for_new_log(std::move(log_counts)));
+  ONCELOG_TRY(check_journal(opening, *data_dir));
   ONCELOG_TRY(directories_.shard_of(*data_dir, opening.name).journal().void_deleted(opening.name));
   const LogLocation location{data_dir, partition_path(*data_dir, opening.name)};
   if (const Result<FileStat> found = environment_.files->stat(location.directory); !found.ok()) {
@@ -601,11 +619,12 @@ Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) con
   opening.listed = listed;
   ONCELOG_TRY_ASSIGN(const bool keeps_more, apply_request(opening, stored ? &current : nullptr,
                                                           environment_.clock->wall_ms()));
-  opening.options = options_in_force(opening.settings, options_.named_cleanup_only);
+  opening.options = options_in_force(opening.settings, wanted.user());
   const bool names_nothing = !wanted.options && wanted.changes.config.empty() && !wanted.listed;
   if (options_.maintenance || names_nothing) return stored;
   if (stored && wanted.options && !wanted.origin)
-    warn_of_shorter_retention(events_, opening.name, current.options, opening.settings.options);
+    warn_of_shorter_retention(events_, opening.name, options_in_force(current, wanted.user()),
+                              opening.options);
   // An earlier attempt may have renamed the file without making that durable.
   opening.has_new_settings = !stored || !are_same_settings(current, opening.settings) ||
                              opening.listed != listed || opening.log.has_unsynced_settings;
@@ -679,8 +698,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (plan->refusal) return *plan->refusal;
   if (data_dir.replayed_journal().is_synced(name)) trust_synced_replay(*plan);
   ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
-  ONCELOG_TRY_ASSIGN(opening.lost_offsets,
-                     report_committed_losses(files, *plan, name, opening.options, events_));
+  ONCELOG_TRY_ASSIGN(opening.losses, record_committed_losses(files, *plan, opening.options));
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;
@@ -739,6 +757,7 @@ Status LogOpener::load(Opening& opening) const {
   if (saves_scan) loaded.unsaved_bytes = 0;
 
   LogEnvironment environment = environment_;
+  environment.settings_user = opening.wanted->user();
   environment.place(
       directories_.shard_of(*opening.log.location.data_dir, opening.name).placement());
   const std::string& directory = opening.log.location.directory;
@@ -756,9 +775,9 @@ Status LogOpener::load(Opening& opening) const {
   core.manifest_copy().set_standing(opening.manifest.standing());
   core.manifest_copy().open(std::move(copy));
   ONCELOG_TRY(core.install(std::move(loaded)));
-  core.damage().set_lost_offsets(opening.lost_offsets);
-  if (is_read_only || opening.lost_offsets > 0)
-    core.damage().remember(damage_at_open(core, opening.lost_offsets));
+  core.damage().set_lost_offsets(opening.losses.offsets);
+  if (is_read_only || opening.losses.offsets > 0)
+    core.damage().remember(damage_at_open(core, opening.losses.offsets));
   if (is_read_only) return {};
   // A crash during a truncation can leave a raised limit, which later sidecars must not inherit.
   const bool keeps_limit = keeps_sidecar && (opening.was_clean || recorded == kUnsyncedUnlimited);
@@ -839,11 +858,13 @@ void LogOpener::sync_file_systems(std::span<Opening* const> openings, bool Openi
 }
 
 LogOpener::Opened LogOpener::finish(Opening& opening) const {
+  if (opening.status.ok()) opening.status = check_losses(opening);
   if (opening.status.ok()) {
     opening.log.has_unsynced_settings = false;
     if (const auto previous = std::exchange(opening.log.closed_segments, nullptr))
       inherit_pages(*opening.log.core->view().segments(), *previous);
-    environment_.check_settings(opening.name, opening.options, opening.options);
+    environment_.check_settings(opening.name, opening.options, opening.options,
+                                opening.wanted->user());
     // Formatting the reports of thousands of logs takes measurable time.
     events_.emit(StoreEvent::Kind::kRecovered, opening.name,
                  events_.has_listener() ? to_string(opening.log.core->report()) : std::string());

@@ -47,6 +47,8 @@ class LogOpener {
     std::optional<SettingsOrigin> origin = {};               ///< of `options`
     std::shared_ptr<const LogSettings> inherited = nullptr;  ///< by a log that is created
     std::shared_ptr<ListedTopic> listed = nullptr;  ///< if `changes.config` is its topic's list
+
+    SettingsUser user() const { return origin ? SettingsUser::kBroker : SettingsUser::kLibrary; }
   };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.
@@ -67,6 +69,9 @@ class LogOpener {
                           std::map<const DataDir*, std::size_t>& log_counts) const;
   void check_descriptors(std::span<Opening> openings) const;
   void create_directories(std::span<Opening> openings) const;
+  bool tolerates_losses(const Opening& opening) const;
+  Status check_journal(const Opening& opening, DataDir& data_dir) const;
+  Status check_losses(Opening& opening) const;
   Status check_and_load(Opening& opening) const;
   Status plan_new_log(Opening& opening) const;
   Result<bool> apply_request(Opening& opening, const LogSettings* stored, TimestampMs now_ms) const;

@@ -219,17 +219,17 @@ std::int64_t LogRegistry::damaged_count() const {
                        [](const auto& entry) { return entry.second.log.is_damaged; });
 }
 
-std::set<const DataDir*> LogRegistry::unclean_directories() const {
-  std::set<const DataDir*> unclean;
+UncleanDirectories LogRegistry::unclean_directories() const {
+  UncleanDirectories unclean;
   const MutexLock lock(mutex_);
   for (const auto& [name, entry] : entries_) {
     const RegisteredLog& log = entry.log;
     if (log.location.data_dir == nullptr) continue;
+    if (log.core && log.core->closed_clean()) continue;
+    if (log.is_unclean) unclean.by_this_store.insert(log.location.data_dir);
     // A log that was never opened for writing is as clean as its directory was at startup.
-    const bool is_clean =
-        (log.core && log.core->closed_clean()) ||
-        (!log.is_unclean && log.location.data_dir->checkpointed_state_of(name).clean);
-    if (!is_clean) unclean.insert(log.location.data_dir);
+    if (log.is_unclean || !log.location.data_dir->checkpointed_state_of(name).clean)
+      unclean.all.insert(log.location.data_dir);
   }
   return unclean;
 }

@@ -86,7 +86,7 @@ class LogRegistry {
   std::vector<TopicPartition> unfinished_deletions() const;
   std::int64_t damaged_count() const;
   /// The directories that must not get a clean-shutdown marker. REQUIRES: all logs are closed.
-  std::set<const DataDir*> unclean_directories() const;
+  UncleanDirectories unclean_directories() const;
 
   /// Makes all logs verify transactions, and also notifies `observer` of those that are already
   /// open. Blocks. kAlreadyExists for a second observer.

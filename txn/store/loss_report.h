@@ -1,21 +1,39 @@
-// Reports the committed records that a log lacks when it is opened.
+// The losses that keep a log from opening; see oncelog/recorded_loss.h.
 //
-// INVARIANTS  A loss is durably recorded before recovery or a checkpoint removes the evidence.
+// THREADS  any thread; calls block.
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
 
 #include "oncelog/log_options.h"
 
 #include "recovery/plan/recover.h"
-#include "txn/store/event_sink.h"
+#include "txn/datadir/data_dir.h"
 
 namespace oncelog {
 
-/// Call before the plan is applied. Records the losses that it would hide, and reports all that are
-/// not accepted yet, as events and as notes of the plan's report. Returns their number of offsets.
-Result<std::int64_t> report_committed_losses(FileSystem& files, RecoveryPlan& plan,
-                                             const TopicPartition& name, const LogOptions& options,
-                                             const EventSink& events);
+struct CommittedLosses {
+  std::int64_t offsets = 0;
+  std::vector<Error> errors = {};  ///< one for each loss
+  Status refusal = {};             ///< the first that concerns more than a table
+};
+
+/// Durably records the losses that applying the plan would hide. Returns all that are recorded, and
+/// adds them to the plan's report.
+Result<CommittedLosses> record_committed_losses(FileSystem& files, RecoveryPlan& plan,
+                                                const LogOptions& options);
+/// kDamaged until the loss is accepted. Does no I/O unless the startup found one.
+Status check_no_lost_journal(FileSystem& files, DataDir& data_dir);
+/// For a log that does not exist: kDamaged if it has had records, and was neither deleted nor
+/// moved. Does no I/O unless a checkpoint shows records.
+Status check_directory_not_lost(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,
+                                const TopicPartition& name);
+/// `accepted_path` is the argument of the command that accepts the loss.
+Error unaccepted_loss_error(const std::string& loss, const std::string& directory,
+                            const std::string& accepted_path);
 
 }  // namespace oncelog

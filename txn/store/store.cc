@@ -1,6 +1,7 @@
 // The public store.
 #include "oncelog/store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "oncelog/log_settings.h"
@@ -23,6 +24,16 @@ std::vector<LogOpener::Request> requests_with_origin(const std::vector<LogWithOr
     wanted.back().origin = origin;
   }
   return wanted;
+}
+
+/// Leaves out the replicas that have lost their directories, which their broker creates again.
+std::vector<OpenOutcome> open_existing(StoreCore& core, std::vector<LogOpener::Request> wanted) {
+  const std::vector<TopicPartition> lost = core.lost_logs();
+  std::erase_if(wanted, [&lost](const LogOpener::Request& log) {
+    const auto visibility = log.options ? log.options->visibility : log.changes.visibility;
+    return visibility == Visibility::kEmbedder && std::ranges::binary_search(lost, log.name);
+  });
+  return core.open_batch(wanted, LogOpener::Mode::kOpen);
 }
 
 }  // namespace
@@ -73,14 +84,17 @@ Result<LogOptions> Store::stored_options(const TopicPartition& name) {
 
 std::vector<OpenOutcome> Store::open_logs(
     const std::function<LogOptions(const TopicPartition&)>& options_of) {
-  return core_->open_logs(core_->closed_logs(), options_of, LogOpener::Mode::kOpen);
+  std::vector<LogOpener::Request> wanted;
+  for (const TopicPartition& name : core_->closed_and_lost_logs())
+    wanted.push_back({name, options_of ? std::optional(options_of(name)) : std::nullopt});
+  return open_existing(*core_, std::move(wanted));
 }
 
 std::vector<OpenOutcome> Store::open_logs_with(const OpenLogOptions& options) {
   std::vector<LogOpener::Request> wanted;
-  for (const TopicPartition& name : core_->closed_logs())
+  for (const TopicPartition& name : core_->closed_and_lost_logs())
     wanted.push_back({.name = name, .changes = options});
-  return core_->open_batch(wanted, LogOpener::Mode::kOpen);
+  return open_existing(*core_, std::move(wanted));
 }
 
 std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {

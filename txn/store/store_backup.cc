@@ -10,11 +10,13 @@
 
 #include "recovery/inspect/journal_cache.h"
 #include "storage/scheduler/scheduled_files.h"
+#include "txn/datadir/mount_points.h"
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
 #include "txn/log/pinned_log.h"
 #include "txn/log/settings/settings_file.h"
+#include "txn/store/interrupted_parts.h"
 #include "txn/store/missing_directories.h"
 
 namespace oncelog {
@@ -61,6 +63,7 @@ class StoreBackup {
       ONCELOG_TRY(require_outside(io_.files(), destination_, path));
       sources.push_back(std::move(path));
     }
+    ONCELOG_TRY(check_mounted(io_, destination_));
     DataDirCopy destination(io_.files(), sources, destination_);
     ONCELOG_TRY(destination.begin());
     ONCELOG_TRY(choose_instant());
@@ -69,7 +72,11 @@ class StoreBackup {
       ONCELOG_TRY(check_wanted());  // first, because it may be the cause
       ONCELOG_TRY(copied);
     }
-    return destination.finish({});
+    std::vector<MissingPartition> missing;
+    for (const TopicPartition& name : store_.lost_logs)
+      missing.push_back({name, {}});
+    ONCELOG_TRY(destination.finish(missing));
+    return missing.empty() ? release_guard_of_copy(io_.files(), destination_) : Status();
   }
 
  private:

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "oncelog/result.h"
 
@@ -20,7 +21,8 @@ struct BackupSource {
   Shard& control;
   const DataDirSet& directories;
   const LogRegistry& registry;
-  std::function<Status()> check_open;  ///< the store may be closed at any time
+  std::function<Status()> check_open;     ///< the store may be closed at any time
+  std::vector<TopicPartition> lost_logs;  ///< they remain lost in the copy
 };
 
 Status back_up_store(const BackupSource& store, const std::string& data_dir);

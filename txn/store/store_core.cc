@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iterator>
 #include <limits>
 #include <mutex>
 #include <set>
@@ -20,6 +21,7 @@
 #include "txn/log/log_errors.h"
 #include "txn/log/settings/settings_file.h"
 #include "txn/log/visit_logs.h"
+#include "txn/records/txn_log_records.h"
 #include "txn/shard/shard_calls.h"
 #include "txn/store/closing_maintenance.h"
 #include "txn/store/directory_retirement.h"
@@ -85,6 +87,14 @@ Status check_store_options(const StoreOptions& options) {
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
 }
 
+StoreOptions without_cleanup_in_maintenance(StoreOptions options) {
+  if (!options.maintenance) return options;
+  options.retention_interval_ms = 0;
+  options.producer_expiry_interval_ms = 0;
+  options.compaction_interval_ms = 0;
+  return options;
+}
+
 Status read_gauges(Shard& control, const std::vector<std::shared_ptr<LogCore>>& logs,
                    std::vector<LogGauges>& out) {
   std::vector<std::optional<LogGauges>> gauges(logs.size());
@@ -123,7 +133,7 @@ void destroy_store_core(StoreCore* core) {
 
 StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
                      std::unique_ptr<ShardGroup> shards)
-    : options_(std::move(options)),
+    : options_(without_cleanup_in_maintenance(std::move(options))),
       io_(std::move(io)),
       control_(shards->control()),
       events_(options_, control_),
@@ -164,6 +174,7 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options,
   ONCELOG_TRY_ASSIGN(const auto found,
                      core->directories_.open(*core->shards_, core->shared_sync_, startup));
   core->registry_.add(found);
+  core->may_have_lost_logs_ = !core->lost_logs().empty();
   if (core->directories_.has_bar()) core->remote_.bucket_run().inherit_bar();
   if (options.background) core->set_ticks();
   ONCELOG_TRY(core->shards_->start());
@@ -189,7 +200,6 @@ LogEnvironment StoreCore::log_environment() {
   environment.codecs = &codecs_;
   environment.remote = &remote_;
   environment.saves_epochs_first = options_.verify_identity;
-  environment.named_cleanup_only = options_.named_cleanup_only;
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
   environment.check_settings = std::bind_front(&SettingsWarnings::check, &warnings_);
@@ -258,19 +268,20 @@ Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
   ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, find_settings(name));
-  return stored ? stored->options : LogOptions();
+  return stored ? options_in_force(*stored, SettingsUser::kLibrary) : LogOptions();
 }
 
 LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
   if (!registry_.find(name).exists)
     return make_error(ErrorCode::kNotFound, "it is not in the store");
-  ONCELOG_TRY_ASSIGN(std::optional<LogSettings> stored, find_settings(name));
+  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, find_settings(name));
   if (!stored) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
   // It may be a replica, so a checkpointed high watermark stays as it is.
   const DataDir* const data_dir = registry_.describe(name).location.data_dir;
+  LogOpener::Request wanted{name};
   if (data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark)
-    stored->options.visibility = Visibility::kEmbedder;
-  return opener_.open({name, stored->options}, LogOpener::Mode::kOpen);
+    wanted.changes.visibility = Visibility::kEmbedder;
+  return opener_.open(wanted, LogOpener::Mode::kOpen);
 }
 
 Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,
@@ -314,6 +325,31 @@ std::vector<TopicPartition> StoreCore::closed_logs() const {
   for (const LogSummary& summary : logs()) {
     if (!summary.open || !find_unborrowed(summary.name).open) names.push_back(summary.name);
   }
+  return names;
+}
+
+Result<std::int32_t> StoreCore::partition_count(std::string_view topic) const {
+  Result<std::int32_t> count = registry_.partition_count(topic);
+  if (may_have_lost_logs_)
+    ONCELOG_TRY(directories_.check_not_lost({std::string(topic), count.ok() ? *count : 0}));
+  return count;
+}
+
+std::vector<TopicPartition> StoreCore::lost_logs() const {
+  if (!may_have_lost_logs_) return {};
+  std::set<TopicPartition> lost;
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    for (const TopicPartition& name : data_dir->logs_with_records()) {
+      if (!registry_.describe(name).may_exist() && !directories_.check_not_lost(name).ok())
+        lost.insert(name);
+    }
+  }
+  return {lost.begin(), lost.end()};
+}
+
+std::vector<TopicPartition> StoreCore::closed_and_lost_logs() const {
+  std::vector<TopicPartition> names;
+  std::ranges::set_union(closed_logs(), lost_logs(), std::back_inserter(names));
   return names;
 }
 
@@ -405,7 +441,8 @@ Status StoreCore::back_up(const std::string& data_dir) {
   ONCELOG_TRY(check_not_in_callback());
   // It does not count as a running call, for which `close` would wait.
   const auto check_open = [this]() -> Status { return CallGate::Call(calls_).status(); };
-  return back_up_store({*io_, control_, directories_, registry_, check_open}, data_dir);
+  return back_up_store({*io_, control_, directories_, registry_, check_open, lost_logs()},
+                       data_dir);
 }
 
 std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_logs) {
@@ -565,7 +602,10 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   static_cast<void>(
       delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
   const auto close_directories = [&] {
-    return directories_.close(registry_.unclean_directories(), broker_epoch);
+    const bool has_lost_state =
+        was_interrupted() &&
+        std::ranges::count(lost_logs(), kTransactionLogTopic, &TopicPartition::topic) > 0;
+    return directories_.close(registry_.unclean_directories(), !has_lost_state, broker_epoch);
   };
   Status logs_closed;
   try {
@@ -575,7 +615,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
     throw;
   }
   const Status directories_closed = close_directories();
-  return logs_closed.ok() ? directories_closed : logs_closed;
+  return clients_.close_status(logs_closed.ok() ? directories_closed : logs_closed);
 }
 
 void StoreCore::shut_down() {

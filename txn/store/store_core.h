@@ -62,11 +62,6 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
   bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }
-  /// The data directory whose offset checkpoints list `name`, or null. Of a log that does not
-  /// exist, it has lost the partition directory.
-  const DataDir* data_dir_listing(const TopicPartition& name) const {
-    return directories_.find_listing(name);
-  }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
   StoreIdentity identity() const;
   std::string directory_id(const TopicPartition& name) const {
@@ -108,9 +103,14 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
                                       LogOpener::Mode mode);
   using Presence = LogRegistry::Presence;
   Presence find(const TopicPartition& name) const { return registry_.find(name); }
-  Result<std::int32_t> partition_count(std::string_view topic) const {
-    return registry_.partition_count(topic);
-  }
+  /// kNotFound if the topic does not exist, and kDamaged if it has lost its highest partition.
+  Result<std::int32_t> partition_count(std::string_view topic) const;
+  /// The logs that have had records and have lost their directories.
+  std::vector<TopicPartition> lost_logs() const;
+  /// `closed_logs` and `lost_logs`, sorted.
+  std::vector<TopicPartition> closed_and_lost_logs() const;
+  /// Whether a data directory had a guard or a journal at startup.
+  bool was_interrupted() const { return directories_.was_interrupted(); }
   StoreClients& clients() { return clients_; }
   /// Opens the logs with their stored settings, runs `work` and closes them again. Other calls that
   /// open logs wait meanwhile. kNotOpen, naming the log, if one cannot be opened that way.
@@ -151,6 +151,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   AsyncCalls async_{io_, control_};
   RemoteServices remote_;
   LogRegistry registry_;
+  bool may_have_lost_logs_ = true;  // only the startup can find a directory missing
   StoreClients clients_;
   const LogOpener opener_;
   CallGate calls_;                          // the calls that use the directories

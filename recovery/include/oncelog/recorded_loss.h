@@ -1,15 +1,18 @@
-// Losses of committed records that were found when a log was opened.
+// Losses of committed records, which keep a log from opening until someone accepts them.
 //
-// A log that lacks records below its checkpointed high watermark still opens. Opening it replaces
-// the checkpoint, so the loss is first recorded in the partition directory. `verify_partition` and
-// every later open report it until it is accepted.
+// Opening a log fails with kDamaged in these cases. `Error::path` is the directory to pass to
+// `accept_recorded_losses`, and `oncelog recover --accept-loss` does the same.
 //
-// The changelog of a `Table` has also lost records if it starts above the offset that the table has
-// accepted, if it was truncated, or if its directory was missing and was created again. The last
-// has kNoOffset for both offsets. `Table::open` fails until the losses are accepted.
+// - It lacks records below its checkpointed high watermark. The first open records that in the
+//   partition directory.
+// - The offset checkpoints show that it has had records, but it has no directory.
+// - A journal of its data directory was corrupt or missing, which can affect any log there.
 //
-// A corrupt or missing journal can affect any log. That loss is recorded in the data directory,
-// with kNoOffset for both offsets, and `Store::open` reports it until it is accepted.
+// A replica (Visibility::kEmbedder) opens regardless, because it can fetch the records again, and
+// `Log::integrity` reports its loss. Readers, backups and `Store::delete_log` work too.
+//
+// The changelog of a `Table` has also lost records if it was truncated, or if it starts above the
+// offset that the table has accepted. Only `Table::open` fails for the latter.
 //
 // THREADS  any thread. Calls block and take no lock.
 //
@@ -26,22 +29,25 @@
 namespace oncelog {
 
 struct RecordedLoss {
-  Offset first_offset = 0;  ///< offsets at the end of a log may have been assigned again since
+  Offset first_offset = 0;  ///< both are kNoOffset if the range is unknown
   Offset last_offset = 0;
   /// In the directory: "oncelog-lost-<first>-<last>", "oncelog-lost-journal-*",
-  /// "oncelog-table-start-<first>" or "oncelog-recreated".
+  /// "oncelog-table-start-<first>", "oncelog-recreated" or the name of a missing partition.
   std::string file;
 };
 /// Describes the loss for people; the wording may change between releases.
 std::string to_string(const RecordedLoss& loss);
 
-/// The losses of a partition or data directory that have not been accepted, by offset. Errors:
+/// The losses that the files of a partition or data directory record, by offset. A missing
+/// partition has no such file. Errors:
 /// - kNotFound, kIo: the directory cannot be listed.
 Result<std::vector<RecordedLoss>> list_recorded_losses(FileSystem& files,
                                                        const std::string& directory);
 
-/// Durably removes the recorded losses of a directory, and returns them. The metrics of
-/// an open log include them until it is reopened. Errors:
+/// Durably accepts the losses of a partition directory, which may be missing, and returns them. For
+/// a data directory it accepts those of its journals and its missing partitions, which count as
+/// deleted. The store may be open. The metrics of an open replica include its losses until it is
+/// reopened. Errors:
 /// - kNotFound, kIo: the directory cannot be listed or modified.
 Result<std::vector<RecordedLoss>> accept_recorded_losses(FileSystem& files,
                                                          const std::string& directory);

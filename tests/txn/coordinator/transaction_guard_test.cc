@@ -1,4 +1,5 @@
-// The directory that stops Kafka after a tool has replayed the journal of an interrupted job.
+// The directory that stops Kafka from a writable open until a clean close or a recovery.
+#include <cerrno>
 #include <memory>
 #include <string>
 #include <vector>
@@ -151,7 +152,8 @@ TEST_F(TransactionGuard, IsNotOmittedForADecisionThatAPowerLossCanUndo) {
     state.options().maintenance = true;
     ASSERT_FALSE(state.paths_with("run_oncelog_recover_first").empty());
     ASSERT_OK(state.start(data_dirs_));
-    ASSERT_OK(state.store().open_log({"t", 1}).value()->flush());
+    for (const OpenOutcome& opened : state.store().open_logs(nullptr))
+      ASSERT_OK(opened.log);
     ASSERT_OK(state.store().close());
     state.lose_power();
     if (!state.paths_with("run_oncelog_recover_first").empty()) return;
@@ -166,7 +168,7 @@ TEST_F(TransactionGuard, IsRemovedOnlyAfterARecoveryOfAllDataDirectories) {
   ASSERT_NO_FATAL_FAILURE(interrupt_job({"/a", "/b"}));
   recover({"/b"});
   EXPECT_FALSE(recover({"/a"}).obstacles.empty());
-  EXPECT_EQ(guards(), 1U);
+  EXPECT_EQ(guards(), 2U);
 
   expect_kafka_is_safe_during([&] { EXPECT_EQ(recover({"/a", "/b"}).ended.size(), 1U); });
 
@@ -184,15 +186,17 @@ TEST_F(TransactionGuard, IsKeptByARecoveryThatCannotSeeTheTransaction) {
   EXPECT_EQ(guards(), 1U);
 }
 
-TEST_F(TransactionGuard, IsRemovedByACoordinatorOnceTheTransactionIsDurablyListed) {
+TEST_F(TransactionGuard, IsRemovedByACleanCloseOnceTheTransactionIsDurablyListed) {
   ASSERT_NO_FATAL_FAILURE(interrupt_job());
   run_tool({"/a"});
   crashed_->options().maintenance = false;
   ASSERT_OK(crashed_->start({"/a"}));
   ASSERT_OK(crashed_->store().open_log({"t", 1}));
 
-  expect_kafka_is_safe_during(
-      [&] { ASSERT_OK(TransactionCoordinator::open(crashed_->shared_store()).value()->close()); });
+  expect_kafka_is_safe_during([&] {
+    ASSERT_OK(TransactionCoordinator::open(crashed_->shared_store()).value()->close());
+    ASSERT_OK(crashed_->store().close());
+  });
 
   EXPECT_EQ(guards(), 0U);
 }
@@ -205,8 +209,9 @@ TEST_F(TransactionGuard, IsKeptByACoordinatorThatLacksTheTransactionsLog) {
     ASSERT_OK(crashed_->start(data_dirs));
 
     ASSERT_OK(TransactionCoordinator::open(crashed_->shared_store()).value()->close());
+    ASSERT_OK(crashed_->store().close());
 
-    EXPECT_EQ(guards(), 1U);
+    EXPECT_EQ(guards(), 2U);
   }
 }
 
@@ -230,24 +235,25 @@ TEST_F(TransactionGuard, IsPartOfACopyBeforeAndAfterTheReplay) {
   EXPECT_EQ(guards(), 2U);
 }
 
-TEST_F(TransactionGuard, IsNotCreatedIfTheLastTransactionHasEnded) {
+TEST_F(TransactionGuard, IsRemovedByARecoveryIfTheLastTransactionHasEnded) {
   start_job({"/a"}, {.transactional_id = "job"});
   ASSERT_OK(producer_->commit());
   kill();
   run_tool({"/a"});
+  EXPECT_EQ(guards(), 1U) << "the tool has recovered no log";
+  recover(data_dirs_);
   EXPECT_EQ(guards(), 0U);
 }
 
-TEST_F(TransactionGuard, IsNotCreatedForAPreparedTransaction) {
+TEST_F(TransactionGuard, IsRemovedByARecoveryDespiteAPreparedTransaction) {
   start_job({"/a", "/b"}, {.transactional_id = "job", .two_phase = true});
   ASSERT_OK(producer_->prepare());
   kill();
-  run_tool({"/a"});
-  run_tool({"/b"});
+  recover(data_dirs_);
   EXPECT_EQ(guards(), 0U);
 }
 
-TEST_F(TransactionGuard, IsNotCreatedForAClientOfABroker) {
+TEST_F(TransactionGuard, IsRemovedByARecoveryDespiteAClientOfABroker) {
   start_job({"/a", "/b"}, {.transactional_id = "job", .defer_sync = false});
   const ProducerIdentity client = backend_.coordinator->init_producer({"client", 60'000}).value();
   RecordBatchBuilder batch({.producer = client, .base_sequence = 0, .transactional = true});
@@ -255,9 +261,40 @@ TEST_F(TransactionGuard, IsNotCreatedForAClientOfABroker) {
   ASSERT_OK(backend_.coordinator->produce(*backend_.store->find_log({"t", 1}).value(),
                                           std::move(batch).finish(), {12, "client"}));
   kill();
-  run_tool({"/a"});
-  run_tool({"/b"});
+  recover(data_dirs_);
   EXPECT_EQ(guards(), 0U);
+}
+
+TEST_F(TransactionGuard, IsDurableBeforeAnyWriteWithoutAJournal) {
+  machine_.options().reserve_bytes = 0;
+  ASSERT_OK(machine_.start({"/a"}));
+  const auto write = [&] {
+    RecordBatchBuilder builder;
+    builder.add({.timestamp_ms = 1, .value = "v"});
+    ASSERT_OK(machine_.store().open_log({"t", 0}).value()->append(std::move(builder).finish()));
+  };
+  machine_.for_each_crash_state(
+      write, [](SimMachine& state) { EXPECT_EQ(state.paths_with(".transactions/").size(), 1U); });
+  ASSERT_OK(machine_.store().close());
+  machine_.lose_power();
+  EXPECT_TRUE(machine_.paths_with(".transactions/").empty());
+}
+
+TEST_F(TransactionGuard, IsPostponedByAFullDisk) {
+  machine_.options().reserve_bytes = 0;
+  ASSERT_OK(machine_.faults().add(
+      {.on = FaultPoint::kCreate, .file = "*.transactions", .sys_errno = ENOSPC}));
+  ASSERT_OK(machine_.start({"/a"}));
+  EXPECT_TRUE(machine_.paths_with(".transactions/").empty());
+  ASSERT_OK(machine_.store().checkpoint());
+  EXPECT_EQ(machine_.paths_with(".transactions/").size(), 1U);
+}
+
+TEST_F(TransactionGuard, IsNotPartOfTheBackupOfAStoreWithoutSuchATransaction) {
+  start_job({"/a"}, {.transactional_id = "job"});
+  ASSERT_OK(producer_->commit());
+  ASSERT_OK(backend_.store->back_up("/copy"));
+  EXPECT_EQ(machine_.paths_with(".transactions/").size(), 1U);
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ target_link_libraries(oncelog_store_flush_tests PRIVATE oncelog_test_support onc
 oncelog_add_tests(oncelog_embedding_tests unit
   embedder_mode_test.cc
   long_poll_test.cc
+  known_loss_test.cc
   named_settings_test.cc
   read_only_store_test.cc
   small_store_test.cc

@@ -290,14 +290,6 @@ void print(const ProduceArguments& options, const Produced& produced, bool ok) {
   }
 }
 
-/// Whether the offset checkpoints show that a partition without a directory had records.
-bool is_lost_partition(const std::string& directory) {
-  const auto io = system_io();
-  const Result<PartitionPlace> place = partition_place(directory);
-  if (!io.ok() || !place.ok()) return false;  // opening the log reports these
-  return std::ranges::count(find_absent_partitions((*io)->files(), place->root), place->name) > 0;
-}
-
 Result<LogOptions> options_for_run(const ProduceArguments& options, const SettingChanges& changes) {
   ONCELOG_TRY_ASSIGN(const auto io, system_io());
   ONCELOG_TRY_ASSIGN(LogOptions log, changed_settings(io->files(), options.directory, changes));
@@ -340,16 +332,10 @@ int run(ProduceArguments options) {
   const Result<LogOptions> log_options = options_for_run(options, *config);
   if (!log_options.ok()) return fail(log_options.error());
   edit.options = *log_options;
+  edit.refuses_losses = true;
   std::optional<Produced> produced;
   int interrupt = 0;
-  const bool was_lost = is_lost_partition(options.directory);
   const Status status = edit_log(edit, [&](const EditedLog& edited) -> Status {
-    if (was_lost && edited.before.log_end == 0) {
-      print_error(
-          text("{}: had a checkpoint entry but no directory; it restarts at offset 0, so "
-               "reset its consumers",
-               edited.log.directory()));
-    }
     ONCELOG_TRY(store_setting_changes(edited.io, edited.log, *config));
     ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
     LineAppender appender(edited.log, options, writer, edited.io.clock());

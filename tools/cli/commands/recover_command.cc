@@ -11,6 +11,7 @@
 #include "oncelog/recorded_loss.h"
 #include "oncelog/recovery_report.h"
 
+#include "storage/internal/own_files.h"
 #include "tools/common/commands.h"
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/topic_file.h"
@@ -159,14 +160,6 @@ std::set<TopicPartition> find_missing_partitions(FileSystem& files,
   return missing;
 }
 
-/// Deleting a log removes its checkpoint entries. Creation fails if the log exists anywhere, so
-/// this cannot delete records.
-Status forget_partition(Store& store, const TopicPartition& name, const std::string& data_dir) {
-  ONCELOG_TRY(
-      store.create_logs({NewLog{.name = name, .data_dirs = {data_dir}}}).front().log.status());
-  return store.delete_log(name);
-}
-
 /// Warns of each missing partition, or forgets it with --accept-loss. Returns the exit code.
 int recover_missing(Store& store, FileSystem& files, const PartitionListing& listing,
                     const RecoverArguments& options, Json::Array& reports,
@@ -184,8 +177,8 @@ int recover_missing(Store& store, FileSystem& files, const PartitionListing& lis
     }
     bool is_forgotten = false;
     if (options.accept_loss) {
-      const Status forgotten = forget_partition(store, name, listing.data_dir);
-      is_forgotten = forgotten.ok();
+      const Status forgotten = store.delete_log(name);
+      is_forgotten = forgotten.ok() || forgotten.error().code == ErrorCode::kNotFound;
       if (!is_forgotten) code = std::max(code, fail(forgotten.error()));
     } else {
       print_error(
@@ -206,8 +199,8 @@ Result<std::vector<RecordedLoss>> recover_journal_losses(FileSystem& files,
                                                          const PartitionListing& listing,
                                                          bool accept, bool json) {
   ONCELOG_TRY_ASSIGN(std::vector<RecordedLoss> losses,
-                     accept ? accept_recorded_losses(files, listing.data_dir)
-                            : list_recorded_losses(files, listing.data_dir));
+                     list_recorded_losses(files, listing.data_dir));
+  if (accept && !losses.empty()) ONCELOG_TRY(accept_recorded_losses(files, listing.data_dir));
   if (losses.empty() || json) return losses;
   if (accept) {
     print_line("{}: the loss of journal records is acknowledged", listing.data_dir);
@@ -337,6 +330,11 @@ class RecoverRun {
   }
 
   Status review_journal(const PartitionListing& listing) {
+    const std::string guard = text("{}/{}", listing.data_dir, kTransactionGuard);
+    if (!options_.json && ended_.obstacles.empty() && io_->files().stat(guard).ok()) {
+      print_line("{}: Kafka stays out until `oncelog recover` has recovered every partition",
+                 listing.data_dir);
+    }
     ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                        recover_journal_losses(io_->files(), listing, accepts_, options_.json));
     if (options_.accept_loss) ONCELOG_TRY(revoke_clean_shutdown(io_->files(), listing.data_dir));

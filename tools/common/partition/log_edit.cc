@@ -4,13 +4,25 @@
 #include <memory>
 #include <utility>
 
+#include "oncelog/recorded_loss.h"
+
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/restore_marker.h"
+#include "tools/common/partition/repair_advice.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {
+
+Status refuse_losses(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                     list_recorded_losses(files, directory));
+  if (losses.empty()) return {};
+  return make_error(ErrorCode::kDamaged,
+                    text("{}; {}", to_string(losses.front()), step_for_recorded_loss(directory)))
+      .at(directory);
+}
 
 Status edit_once(const LogEdit& edit, const PartitionPlace& place, const std::shared_ptr<Io>& io,
                  OverlayFileSystem* preview, const std::function<Status(const EditedLog&)>& work) {
@@ -18,12 +30,12 @@ Status edit_once(const LogEdit& edit, const PartitionPlace& place, const std::sh
   ONCELOG_TRY_ASSIGN(const auto store, open_store({place.root}, io, is_final));
   const auto log = open_for_maintenance(
       *store, io->files(), place, edit.options ? *edit.options : settings_of(*store, place.name));
-  if (is_final && log.ok()) {
-    warn_of_truncation(**log);
-    warn_of_losses(io->files(), **log);
-  }
-  Status edited =
-      log.ok() ? work({**log, *io, place, preview, (*log)->offsets(), *store}) : log.status();
+  Status edited = log.status();
+  if (edited.ok() && edit.refuses_losses) edited = refuse_losses(io->files(), (*log)->directory());
+  if (edited.ok() && edit.refuses_losses) edited = refuse_losses(io->files(), place.root);
+  if (is_final && log.ok()) warn_of_truncation(**log);
+  if (is_final && edited.ok()) warn_of_losses(io->files(), **log);
+  if (edited.ok()) edited = work({**log, *io, place, preview, (*log)->offsets(), *store});
   Status closed = store->close();
   return edited.ok() ? std::move(closed) : std::move(edited);
 }

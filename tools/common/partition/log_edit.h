@@ -38,6 +38,7 @@ struct LogEdit {
   bool refuses_internal_topics = false;
   /// What to do instead in a cluster. A member's directory is refused, even with --force.
   const char* cluster_alternative = "start the broker and use Kafka's tools";
+  bool refuses_losses = false;  ///< its records would reuse the offsets of lost ones
 };
 
 struct EditedLog {

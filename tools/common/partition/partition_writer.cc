@@ -91,6 +91,7 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   options.driver = Driver::kCaller;
   options.background = false;
   options.maintenance = true;
+  options.listener = [](const StoreEvent&) {};  // each command reports its problems itself
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> store, Store::open(options));
   // Only the first process after a crash sees the journal or an invalid checkpoint file.
   for (const std::string& note : store->notes()) {
@@ -120,7 +121,8 @@ Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& file
   options.producer_expiration_ms = kUnlimited;
   options.file_delete_delay_ms = 0;
   auto log = store.open_log(place.name, options);
-  if (log.ok() || log.error().code != ErrorCode::kDamaged) return log;
+  if (log.ok() || log.error().code != ErrorCode::kDamaged || !files.stat(directory).ok())
+    return log;
   Error error = std::move(log).error();
   error.message += "; `oncelog repair --dry-run` shows the next step";
   return error;

@@ -60,6 +60,7 @@ void draw_tiering(sim::Random& random, Scenario& scenario) {
   scenario.bucket = std::make_shared<SimBucket>(one_of(random, {0, 1}) == 0 ? 5 : 1000);
   RemoteOptions& remote = scenario.cluster.remote;
   remote.store = scenario.bucket;
+  remote.upload_wait_ms_max = -1;
   remote.interval_ms = one_of(random, {100, 400});
   remote.block_bytes = one_of(random, {300, 1 << 20});
   remote.cache_bytes = one_of(random, {4000, 1 << 20, 1 << 20});

@@ -151,6 +151,9 @@ StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io, std::u
   options.io = std::move(io);
   options.driver = swarm.driver;
   options.background = swarm.background;
+  // The history must list every deletion and expiry.
+  options.retention_interval_ms = options.compaction_interval_ms = 0;
+  options.producer_expiry_interval_ms = 0;
   options.recovery_threads = 1;
   options.cluster_id = "torture";
   options.commit = swarm.commit;

@@ -309,10 +309,10 @@ plant(txn/log/truncation.cc
   [[if (!is_planted("floor-not-lowered"))
     data_dir.set_recovery_point(name, result_->active.recovery_point);]])
 
-plant(txn/store/transaction_guard.cc
-  [[if (any(has_entry, kTransactionGuard)) return true;]]
+plant(txn/store/data_dir_set.cc
+  [[return !has_state_logs ||]]
   [[if (is_planted("transactions-unguarded")) return false;
-  if (any(has_entry, kTransactionGuard)) return true;]])
+  return !has_state_logs ||]])
 
 plant(txn/log/pinned_log.cc
   [[ShardRoute& route = log_->route();]]

@@ -79,6 +79,7 @@ class ProducerWorkload {
     store_options_.journal_bytes_max = 64 << 10;
     store_options_.commit =
         one_of(random_, {CommitStrategy::kPerLog, CommitStrategy::kSharedJournal});
+    store_options_.retention_interval_ms = store_options_.compaction_interval_ms = 0;
     store_options_.producer_expiry_interval_ms = random_.percent(50) ? kExpiryIntervalMs : 0;
     store_options_.listener = [this](const StoreEvent& event) {
       if (event.kind == StoreEvent::Kind::kDamaged)

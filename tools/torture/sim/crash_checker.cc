@@ -11,6 +11,7 @@
 #include "recovery/inspect/verify.h"
 #include "storage/journal/journal_format.h"
 #include "tools/torture/harness/sim_crash.h"
+#include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/outage.h"
@@ -166,12 +167,7 @@ void CrashChecker::examine(const CrashPoint& point) {
 bool CrashChecker::needs_replay(const State& state) const {
   if (swarm_.commit != CommitStrategy::kSharedJournal) return false;
   SimIo io(state.disk->clone());
-  return std::ranges::any_of(swarm_.data_dirs, [&io](const std::string& data_dir) {
-    const Result<std::vector<DirEntry>> entries = io.files().list(data_dir);
-    return entries.ok() && std::ranges::any_of(*entries, [](const DirEntry& entry) {
-             return entry.name.starts_with(kJournalGuard);
-           });
-  });
+  return kafka::has_journal_guard(io.files(), swarm_.data_dirs);
 }
 
 void CrashChecker::check_broker(const State& state, const History& history, sim::Random& random) {

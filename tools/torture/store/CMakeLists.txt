@@ -19,6 +19,7 @@ set(sources
   log_steps.cc
   maintenance_steps.cc
   offline_command_step.cc
+  lost_directory_step.cc
   operators/bucket_operations.cc
   operators/client_reads.cc
   operators/clone_step.cc

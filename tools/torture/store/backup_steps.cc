@@ -90,6 +90,7 @@ void remove_partition(Node& node, std::size_t log) {
   if (name.is_absent()) return;
   const auto process = node.machine.operator_process();
   for (const std::string& directory : node.known.directories.paths) {
+    check_lost_directory(node, log, partition_path(directory, log));
     const std::string removed = "/removed-" + std::to_string(++node.known.last_id);
     if (!process->files().rename(partition_path(directory, log), removed).ok()) continue;
     node.trace("  removed " + partition_path(directory, log));

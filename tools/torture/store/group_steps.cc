@@ -18,7 +18,8 @@ void commit_offset(Node& node, std::size_t index, sim::Random& random) {
 
 void commit_as_consumer(Node& node, std::size_t log) {
   if (node.session.logs[log] == nullptr) return;
-  const auto consumer = Consumer::open(node.session.backend, {name_of_log(log)}, {.group = kGroup});
+  const auto consumer = Consumer::open(node.session.backend, {name_of_log(log)},
+                                       {.group = kGroup, .fail_on_data_loss = false});
   if (!consumer.ok()) return;  // a transaction has pending offsets
   const GroupOffset offset = submit_group_offset(node, log, kNoTransaction);
   if (!(*consumer)->seek(offset.partition, offset.offset).ok()) return;

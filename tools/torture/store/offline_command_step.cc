@@ -57,7 +57,7 @@ class OfflineCommands {
     std::erase_if(holders, [&](const std::string& path) {
       return !io.files().stat(path + '/' + to_string(name)).ok();
     });
-    return holders.size() == 1 && kafka::has_journal_guard(io.files(), holders);
+    return holders.size() == 1 && kafka::keeps_kafka_out(io.files(), holders);
   }
 
   /// Loses power at the end, and in the operations that follow a change of a guard.
@@ -102,15 +102,15 @@ class OfflineCommands {
     }
     const Result<TransactionRecoveryReport> report = recovery.finish();
     if (!has_all || !report.ok() || !report->obstacles.empty() || !store->close().ok()) return;
-    node_.expect(!kafka::has_journal_guard(SimIo(disk_).files(), paths_), Invariant::kDoesNotOpen,
-                 0, "Kafka cannot start after a complete recovery");
+    node_.expect(!kafka::keeps_kafka_out(SimIo(disk_).files(), paths_), Invariant::kDoesNotOpen, 0,
+                 "Kafka cannot start after a complete recovery");
   }
 
   /// Kafka ends a transaction only in the partitions that its record lists.
   void check_kafka_may_start(const std::shared_ptr<SimDisk>& disk) {
     const auto io = std::make_shared<SimIo>(disk);
     node_.count_check(Invariant::kTransactionSplit);
-    if (kafka::has_journal_guard(io->files(), paths_)) return;
+    if (kafka::keeps_kafka_out(io->files(), paths_)) return;
     const auto store = open_as_tool(io, paths_);  // sets the obsolete copies of logs aside
     const auto stored = read_transaction_log(io->files(), paths_);
     if (!store.ok() || !stored.ok()) return;

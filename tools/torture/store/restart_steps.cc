@@ -42,7 +42,9 @@ StoreOptions options_of_store(Node& node, sim::Random& random) {
   options.listener = [&node](const StoreEvent& event) { note_event(node, event); };
   options.retention_interval_ms = options.compaction_interval_ms = options.remote.interval_ms =
       node.swarm.maintains ? kMaintenanceIntervalMs : 0;
+  options.producer_expiry_interval_ms = 0;  // the `producers` workload draws it
   if (node.swarm.has_bucket()) options.remote.store = node.world.bucket;
+  options.remote.upload_wait_ms_max = -1;  // the steps decide when a segment is sealed
   options.remote.block_bytes = one_of<std::int64_t>(random, {1, 250, 1 << 20});
   options.remote.cache_bytes = one_of<std::int64_t>(random, {0, 4000, 1 << 20});
   options.commit = node.swarm.commit;

@@ -191,6 +191,10 @@ bool change_table(Node& node, Client& client, sim::Random& random);
 void check_table(Node& node, const Client& client);
 void delete_consumed_input(Node& node, std::size_t log, sim::Random& random);
 
+// lost_directory_step.cc
+/// Changes only a copy of the disk. REQUIRES: the store is not running.
+void check_lost_directory(Node& node, std::size_t log, const std::string& directory);
+
 // offline_command_step.cc
 /// Changes only a copy of the disk. REQUIRES: the store is not running.
 void check_offline_commands(Node& node);

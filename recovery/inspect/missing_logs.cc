@@ -1,0 +1,83 @@
+// Compares the offset checkpoints with the directories.
+#include "recovery/inspect/missing_logs.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "storage/segment/derived_file.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+namespace {
+
+/// An invalid file has no entries, as for a store.
+Result<OffsetCheckpoint> read_valid_checkpoint(FileSystem& files, const std::string& data_dir,
+                                               std::string_view name) {
+  constexpr std::int64_t kBytesMax = 64 << 20;
+  const auto bytes = read_whole_file(files, data_dir + '/' + std::string(name), kBytesMax);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kIo) return bytes.error();
+  if (!bytes.ok()) return OffsetCheckpoint();
+  Result<OffsetCheckpoint> offsets =
+      decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+  return offsets.ok() ? std::move(offsets) : OffsetCheckpoint();
+}
+
+}  // namespace
+
+bool CheckpointEntries::show_records(const TopicPartition& name) const {
+  const auto is_positive = [&name](const OffsetCheckpoint& offsets) {
+    const auto entry = offsets.find(name);
+    return entry != offsets.end() && entry->second > 0;
+  };
+  // When Kafka removes the last partition of a data directory, it leaves the high watermarks.
+  return is_positive(recovery_points) || is_positive(log_starts) ||
+         (is_positive(high_watermarks) && recovery_points.contains(name));
+}
+
+std::vector<TopicPartition> CheckpointEntries::logs_with_records() const {
+  std::set<TopicPartition> names;
+  for (const OffsetCheckpoint* const offsets : {&recovery_points, &log_starts}) {
+    for (const auto& entry : *offsets) {
+      if (show_records(entry.first)) names.insert(entry.first);
+    }
+  }
+  return {names.begin(), names.end()};
+}
+
+/// The suffix can truncate a long topic name, so the parsed name would not do.
+bool is_renamed_directory_of(const std::string& directory, const TopicPartition& name) {
+  const std::optional<PartitionDirectoryName> parsed = parse_directory_name(directory);
+  return parsed && parsed->state != DirectoryState::kLive &&
+         marked_directory_name(name, parsed->state, parsed->unique_id) == directory;
+}
+
+bool has_directory_of(std::span<const DirEntry> entries, const TopicPartition& name) {
+  const std::string live = to_string(name);
+  return std::ranges::count(entries, live, &DirEntry::name) > 0 ||
+         std::ranges::any_of(entries, [&name](const DirEntry& entry) {
+           return is_renamed_directory_of(entry.name, name);
+         });
+}
+
+Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
+                                                      const std::string& data_dir) {
+  ONCELOG_TRY_ASSIGN(const auto points, read_valid_checkpoint(files, data_dir, kRecoveryPointFile));
+  ONCELOG_TRY_ASSIGN(const auto marks, read_valid_checkpoint(files, data_dir, kHighWatermarkFile));
+  ONCELOG_TRY_ASSIGN(const auto starts, read_valid_checkpoint(files, data_dir, kLogStartFile));
+  std::vector<TopicPartition> names = CheckpointEntries{points, marks, starts}.logs_with_records();
+  if (names.empty()) return names;
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(data_dir));
+  std::erase_if(names, [&](const TopicPartition& name) { return has_directory_of(entries, name); });
+  return names;
+}
+
+Status accept_missing_log(FileSystem& files, const std::string& data_dir,
+                          const TopicPartition& name) {
+  const std::string unique_id(32, '0');
+  ONCELOG_TRY(files.make_directory(
+      data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, unique_id)));
+  return files.sync_directory(data_dir);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,43 @@
+// Logs that have had records according to the offset checkpoints, and have no directory.
+//
+// A deletion or a move first gives a directory a suffix such as `-delete`, and then updates the
+// checkpoints. Such a directory therefore shows that an entry is outdated. Accepting the loss
+// creates an empty one, which works whether or not a store is open.
+//
+// THREADS  any thread; calls that take a `FileSystem` block.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/text_files.h"
+
+namespace oncelog {
+
+/// The entries of one data directory's offset checkpoints.
+struct CheckpointEntries {
+  const OffsetCheckpoint& recovery_points;
+  const OffsetCheckpoint& high_watermarks;
+  const OffsetCheckpoint& log_starts;
+
+  bool show_records(const TopicPartition& name) const;
+  std::vector<TopicPartition> logs_with_records() const;
+};
+
+/// Whether `directory` is the name that a deletion or a move has given to the log's directory.
+bool is_renamed_directory_of(const std::string& directory, const TopicPartition& name);
+/// Whether the listing of a data directory has the log's directory, under any of its names.
+bool has_directory_of(std::span<const DirEntry> entries, const TopicPartition& name);
+
+Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
+                                                      const std::string& data_dir);
+/// Durably marks the log as deleted.
+Status accept_missing_log(FileSystem& files, const std::string& data_dir,
+                          const TopicPartition& name);
+
+}  // namespace oncelog

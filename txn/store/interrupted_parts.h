@@ -1,0 +1,23 @@
+// Finds the transactions that Kafka would never end. A `Producer` can write a batch before
+// __transaction_state lists its partition, and a crash can leave it so.
+//
+// THREADS  any thread outside a callback. Calls block.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+namespace oncelog {
+
+/// Whether the files show that __transaction_state lists every transaction that a `Producer` has
+/// left open. False if one cannot be read. REQUIRES: these are all data directories of a store.
+bool are_transactions_listed(FileSystem& files, const std::vector<std::string>& data_dirs);
+
+/// Call when a backup of a whole store is complete. Its batches are intact, so it keeps the guard
+/// that it has got from its source only for such transactions.
+Status release_guard_of_copy(FileSystem& files, const std::string& copy);
+
+}  // namespace oncelog
