@@ -20,6 +20,7 @@ add_executable(oncelog_release_driver EXCLUDE_FROM_ALL
   driver/step.cc
   driver/store_calls.cc
   driver/table_calls.cc
+  driver/upgrade.cc
   driver/world_calls.cc)
 target_include_directories(oncelog_release_driver PRIVATE ../..)
 target_link_libraries(oncelog_release_driver PRIVATE

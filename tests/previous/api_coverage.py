@@ -8,6 +8,7 @@ from fields import STRUCTS
 CLASSES = ("Backend", "Consumer", "Log", "OffsetStore", "Producer", "Table")
 
 CLUSTER = "needs a replicated broker, and Backend::open refuses it"
+ALWAYS_ON = "0.2.0 has no such switch, so the driver turns it on"
 NOT_DRAWN = {
     "Backend.open_at": "uses the real disk; programs pass its preset to Backend::open",
     "CoordinatorOptions.cluster": CLUSTER,
@@ -17,8 +18,10 @@ NOT_DRAWN = {
     "OffsetStore.load": CLUSTER,
     "OffsetStore.set_under_min_isr": CLUSTER,
     "OffsetStore.unload": CLUSTER,
+    "OffsetStoreOptions.keep_fingerprinted": ALWAYS_ON,
     "OffsetStoreOptions.replication": CLUSTER,
     "StoreOptions.journal_logs_min": "has no effect",
+    "StoreOptions.named_cleanup_only": ALWAYS_ON,
 }
 # The driver uses these within other steps or arguments.
 INDIRECT = {

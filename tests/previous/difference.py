@@ -57,6 +57,7 @@ def step_differences(program: Program, previous_line: str, current_line: str) ->
         return [
             Difference(program, "driver", previous.get("driver", "ok"), current.get("driver", "ok"))
         ]
+    has_other_status = previous.get("result.status") != current.get("result.status")
     found = []
     reported = set()
     for name in previous | current:
@@ -67,6 +68,9 @@ def step_differences(program: Program, previous_line: str, current_line: str) ->
             continue
         is_absent = ABSENT in (one.previous, one.current)
         if is_absent and owner in reported:
+            continue
+        # A call that fails on one side returns no records there.
+        if is_absent and has_other_status and name.startswith("records["):
             continue
         if is_absent or name.endswith(".status"):
             reported.add(owner)

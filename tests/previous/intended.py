@@ -1,10 +1,24 @@
 """The intended differences from the previous release. Empty the list after each release."""
 
+import re
+
 from difference import Difference
 from rules import Rule, has_steps
 
 FUTURE_WRITE = r"(Log\.append|Producer\.send)\w* .*timestamp_ms=\d"
 RETENTION = r"Log\.(close|apply_retention)|Backend\.close|wait|traffic"
+ENDS_WITHOUT_COMMIT = "|".join(
+    (
+        r"Producer\.(abort|complete|destroy)",
+        r"Producer\.open",  # fences or replaces the producer
+        r"wait|traffic",  # the transaction times out
+        r"fill_disk",
+        r"Producer\.send(_to)? .*(partition=(__|a-[12]|b-0)|topic=b|value=v\*)",  # is refused
+        r"Producer\.send_offsets .*(metadata=m\*|fingerprint=f\*300|topic_id=invalid|offset=-1)",
+    )
+)
+LINGERING_OPEN = r"Producer\.open(?!.* (transactional_id|reopen)=) .*linger_ms="
+SEND = r"Producer\.send(_to)?\b"
 
 
 def keeps_journaled_records(found: Difference) -> bool:
@@ -20,10 +34,93 @@ def keeps_journaled_records(found: Difference) -> bool:
     return has_journal and keeps_more and has_steps(found, FUTURE_WRITE, RETENTION)
 
 
+def follows_uncommitted_offsets(found: Difference) -> bool:
+    """The consumer's input was sent in a transaction that cannot commit."""
+    was_sent = has_steps(found, r"Consumer\.poll", r"Producer\.send_offsets")
+    return was_sent and has_steps(found, r"Producer\.begin", ENDS_WITHOUT_COMMIT)
+
+
+def has_unflushed_records(found: Difference) -> bool:
+    is_flushed = has_steps(found, SEND, r"Producer\.(flush|destroy)")
+    return has_steps(found, LINGERING_OPEN, SEND) and not is_flushed
+
+
+def follows_failed_destruction(found: Difference) -> bool:
+    return has_steps(found, LINGERING_OPEN, SEND) and has_steps(
+        found, r"fill_disk|Log\.close|Store\.delete_log", r"Producer\.(destroy|open)"
+    )
+
+
+def has_truncated_changelog(found: Difference) -> bool:
+    """The previous release recorded this loss too, but only its `Table::open` failed."""
+    return has_steps(found, r"Table\.open .*topic=a", r"Log\.truncate")
+
+
+def has_emptied_changelog(found: Difference) -> bool:
+    deletion = r"Log\.(delete_records|truncate_fully)|Backend\.delete_consumed"
+    return has_steps(found, r"Table\.open .*topic=a", deletion, r"Table\.open")
+
+
+def expires_deleted_input(found: Difference) -> bool:
+    commit = r"Consumer\.|Producer\.send_offsets|OffsetStore\.commit .*(fingerprint|positions)="
+    return has_steps(found, commit, r"Store\.delete_log", r"OffsetStore\.expire")
+
+
+def keeps_retention_off(found: Difference) -> bool:
+    """Options without a retention replaced a listed one, and the topic is listed as before.
+
+    An unchanged listing never replaces a value that keeps more records, which was seven days.
+    """
+    replacement = r"(Store\.open_log|Log\.set_options)\b(?!.* retention_ms=\d)"
+    listings = (
+        rf"Backend\.open.*{re.escape(setting)}\b"
+        for step in found.program
+        for setting in re.findall(r" [ab]\.config\.retention\.ms=\d+", str(step))
+    )
+    return any(has_steps(found, listing, replacement, listing) for listing in listings)
+
+
 RULES: list[Rule] = [
     Rule(
         "if their segment had no timestamp, or one in the future",
         r"observe log\.(log_start: lower|(tiers|committed|uncommitted): value -> value)",
         keeps_journaled_records,
+    ),
+    Rule(
+        "The consumer's next `poll` now fails until a `rewind`",
+        r"Consumer\.(poll|prefetch) result\.status: \w+ -> INVALID_TXN_STATE"
+        r"|\S+ consumer_ready\.status: \(absent\) -> ok",
+        follows_uncommitted_offsets,
+    ),
+    Rule(
+        "`close` fails if records are unsent",
+        r"Backend\.close result\.status: ok -> NOT_OPEN",
+        has_unflushed_records,
+    ),
+    Rule(
+        "The producer's destructor now flushes, and `close` fails",
+        r"Backend\.close result\.status: ok -> [A-Z_]+",
+        follows_failed_destruction,
+    ),
+    Rule(
+        "does not open until the loss is accepted",
+        r"(Backend|Store)\.open\w* "
+        r"((result|first_log|opened)\.status: ok -> DAMAGED|expiry\.status: ok -> \(absent\))",
+        has_truncated_changelog,
+    ),
+    Rule(
+        "A table whose changelog had lost all its records opened empty",
+        r"Table\.open result\.status: ok -> DAMAGED",
+        has_emptied_changelog,
+    ),
+    Rule(
+        "keeps a job's position while its input exists",
+        r"OffsetStore\.expire\w* result: higher",
+        expires_deleted_input,
+    ),
+    Rule(
+        "Records are kept until someone sets a [retention]",
+        r"observe settings\.retention\.ms: \d+ -> -1",
+        keeps_retention_off,
     ),
 ]

@@ -24,6 +24,58 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         ("1/v | 0/v 1/v", "0/v 1/v | 1/v"),
         ("0/v 1/v", "0/v 1/w"),
     ],
+    "Consumer.poll;Producer.begin;Producer.send_offsets;Producer.abort;Consumer.prefetch"
+    " | result.status | ok | INVALID_TXN_STATE": [
+        ("Producer.abort;", ""),
+        ("Producer.abort", "Producer.commit"),
+        ("Producer.send_offsets;", ""),
+        ("Consumer.poll;", ""),
+        ("result", "after_rewind"),
+        ("INVALID_TXN_STATE", "DAMAGED"),
+    ],
+    "Consumer.poll;Producer.begin;Producer.send_offsets;Producer.destroy;Consumer.when"
+    " | consumer_ready.status | (absent) | ok": [
+        ("Producer.destroy;", ""),
+        ("(absent) | ok", "ok | (absent)"),
+    ],
+    "Producer.open linger_ms=50000;Producer.send;Backend.close | result.status | ok | NOT_OPEN": [
+        (" linger_ms=50000", ""),
+        ("=50000", "=50000 transactional_id=t"),
+        ("=50000", "=50000 reopen=true"),
+        ("Producer.send;", ""),
+        ("send;", "send;Producer.flush;"),
+        ("send;", "send;Producer.destroy;"),
+    ],
+    "Producer.open linger_ms=50000;Producer.send;fill_disk;Producer.destroy;free_disk;Backend.close"
+    " | result.status | ok | DISK_FULL": [
+        ("fill_disk;", ""),
+        ("Producer.destroy;", ""),
+        ("=50000", "=50000 transactional_id=t"),
+    ],
+    "Table.open topic=a;Log.truncate offset=1;exit;Backend.open | result.status | ok | DAMAGED": [
+        ("Table.open topic=a;", ""),
+        ("Log.truncate offset=1;", ""),
+        ("ok | DAMAGED", "DAMAGED | ok"),
+    ],
+    "Table.open topic=a;Log.delete_records offset=end;Table.open | result.status | ok | DAMAGED": [
+        ("Log.delete_records offset=end", "Table.erase"),
+        ("Table.open topic=a;", ""),
+        ("ok | DAMAGED", "DAMAGED | ok"),
+    ],
+    "Consumer.subscribe group=g;Store.delete_log;wait;OffsetStore.expire | result | 0 | 1": [
+        ("Store.delete_log;", ""),
+        ("Consumer.subscribe group=g", "OffsetStore.commit"),
+        ("0 | 1", "1 | 0"),
+    ],
+    "Backend.open a.config.retention.ms=86400000;Store.open_log;exit;"
+    "Backend.open a.config.retention.ms=86400000;observe"
+    " | settings[a-0].retention.ms | 604800000 | -1": [
+        ("Store.open_log;", ""),
+        ("Store.open_log", "Store.open_log_with"),
+        ("Store.open_log", "Store.open_log retention_ms=3600000"),
+        ("86400000;observe", "3600000;observe"),
+        ("604800000 | -1", "-1 | 604800000"),
+    ],
 }
 
 

@@ -132,12 +132,7 @@ PROFILES = [
             "exit": 2,
             "wait": 3,
         },
-        {
-            "OffsetStore.store_*": 0.4,
-            "*:metadata": 0.5,
-            "*:expire_ms": 0.2,
-            "*.keep_fingerprinted": 0.3,
-        },
+        {"OffsetStore.store_*": 0.4, "*:metadata": 0.5, "*:expire_ms": 0.2},
     ),
     Profile(
         "settings",

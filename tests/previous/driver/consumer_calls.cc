@@ -1,10 +1,12 @@
 // The calls of Consumer.
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "tests/previous/driver/calls.h"
 #include "tests/previous/driver/options.h"
+#include "tests/previous/driver/upgrade.h"
 
 namespace oncelog::driver {
 namespace {
@@ -17,10 +19,15 @@ void adopt_consumer(Process& process, Step& step, Result<std::unique_ptr<Consume
   process.readers[slot] = {std::move(*opened), step.text("group")};
 }
 
+/// Keeps a reduction from turning a wrong refusal after a rewind into the right one without it.
+std::string name_of_read(const Reader& reader) {
+  return reader.is_rewound ? "after_rewind" : "result";
+}
+
 void poll_records(Process& process, Step& step) {
   Reader& reader = process.reader(step);
   const auto records = reader.consumer->poll(step.get("timeout_ms", 0));
-  process.out.result(records.status());
+  process.out.add(name_of_read(reader), records.status());
   if (!records.ok()) return;
   for (const ConsumedRecord& one : *records) {
     process.out.add(instance("records", *one.partition), describe(one.record));
@@ -51,8 +58,8 @@ void commit_consumer(Process& process, Step& step) {
 void add_consumer_calls(Calls& calls) {
   calls["Consumer.open"] = [](Process& process, Step& step) {
     const auto partitions = step.get<std::vector<TopicPartition>>("partitions", {{"a", 0}});
-    adopt_consumer(process, step,
-                   Consumer::open(process.backend, partitions, options_of<ConsumerOptions>(step)));
+    const ConsumerOptions options = options_of(step, default_consumer_options());
+    adopt_consumer(process, step, Consumer::open(process.backend, partitions, options));
   };
   calls["Consumer.subscribe"] = [](Process& process, Step& step) {
     const auto topics = step.get<std::vector<std::string>>("topics", {"a"});
@@ -70,7 +77,8 @@ void add_consumer_calls(Calls& calls) {
     process.reader(step).consumer->wake_up();
   };
   calls["Consumer.prefetch"] = [](Process& process, Step& step) {
-    process.out.result(process.reader(step).consumer->prefetch());
+    const Reader& reader = process.reader(step);
+    process.out.add(name_of_read(reader), reader.consumer->prefetch());
   };
   calls["Consumer.when"] = [](Process& process, Step& step) {
     process.reader(step).consumer->when(
@@ -84,7 +92,10 @@ void add_consumer_calls(Calls& calls) {
         step.partition(), process.offset(step, step.partition())));
   };
   calls["Consumer.rewind"] = [](Process& process, Step& step) {
-    process.out.result(process.reader(step).consumer->rewind());
+    Reader& reader = process.reader(step);
+    const Status rewound = reader.consumer->rewind();
+    process.out.result(rewound);
+    if (rewound.ok()) reader.is_rewound = true;
   };
 }
 

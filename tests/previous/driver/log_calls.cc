@@ -3,6 +3,7 @@
 
 #include "tests/previous/driver/calls.h"
 #include "tests/previous/driver/options.h"
+#include "tests/previous/driver/upgrade.h"
 
 namespace oncelog::driver {
 namespace {
@@ -31,13 +32,13 @@ void add_log_calls(Calls& calls) {
   };
   calls["Log.configure"] = [](Process& process, Step& step) {
     process.either_form(step, [&](auto... done) {
-      return process.log(step)->configure(step.get<Config>("config"), done...);
+      return process.log(step)->configure(upgraded(step.get<Config>("config")), done...);
     });
   };
   calls["Log.set_options"] = [](Process& process, Step& step) {
     const auto log = process.log(step);
-    const LogOptions options =
-        options_of(step, step.flag("from_defaults") ? LogOptions() : log->options());
+    const LogOptions base = step.flag("from_defaults") ? default_log_options() : log->options();
+    const LogOptions options = upgraded(options_of(step, base), process.store(), log->name());
     process.either_form(step, [&](auto... done) { return log->set_options(options, done...); });
   };
   calls["Log.assign_leader_epoch"] = [](Process& process, Step& step) {

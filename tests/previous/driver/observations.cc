@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "tests/previous/driver/upgrade.h"
+
 namespace oncelog::driver {
 namespace {
 
@@ -166,7 +168,7 @@ void Observations::add(const std::string& name, const LogOffsets& offsets) {
 }
 
 void Observations::add(const std::string& name, const LogOptions& options) {
-  for (const auto& [setting, value] : stored_config(options))
+  for (const auto& [setting, value] : stored_config(as_observed(options)))
     add(name + '.' + setting, value);
   add(name + ".durability", options.durability);
   add(name + ".visibility", options.effective_visibility());

@@ -1,6 +1,8 @@
 // Reads the fields of each struct.
 #include "tests/previous/driver/options.h"
 
+#include "tests/previous/driver/upgrade.h"
+
 namespace oncelog::driver {
 
 void read_fields(Step& step, AppendOptions& options) {
@@ -113,7 +115,7 @@ void read_fields(Step& step, OffsetStoreOptions& options) {
   step.read("offsets.metadata_bytes_max", options.metadata_bytes_max);
   step.read("offsets.retention_ms", options.retention_ms);
   step.read("offsets.log_config", options.log_config);
-  step.read("offsets.keep_fingerprinted", options.keep_fingerprinted);
+  upgrade(options);
 }
 
 void read_fields(Step& step, OpenLogOptions& options) {
@@ -122,7 +124,7 @@ void read_fields(Step& step, OpenLogOptions& options) {
   step.read("on_damage", options.on_damage);
   step.read("on_holed_tail", options.on_holed_tail);
   step.read("txn_verification", options.txn_verification);
-  step.read("config", options.config);
+  options.config = upgraded(step.get<Config>("config"));
   step.read("sole_writer", options.sole_writer);
   step.read("duplicate_search", options.duplicate_search);
 }
@@ -182,7 +184,7 @@ void read_fields(Step& step, StoreOptions& options) {
   step.read("queue_memory_bytes", options.queue_memory_bytes);
   step.read("index_memory_bytes", options.index_memory_bytes);
   step.read("close_maintenance_ms", options.close_maintenance_ms);
-  step.read("named_cleanup_only", options.named_cleanup_only);
+  upgrade(options);
 }
 
 void read_fields(Step& step, SubscribeOptions& options) {

@@ -24,7 +24,7 @@ std::shared_ptr<Log> Process::log(Step& step) const {
 Producer& Process::producer(Step& step) const {
   const auto found = producers.find(step.get("producer", 0));
   if (found == producers.end()) throw Skipped();
-  return *found->second;
+  return *found->second.producer;
 }
 
 Reader& Process::reader(Step& step) {

@@ -27,6 +27,12 @@ struct Reader {
   std::unique_ptr<Consumer> consumer;
   std::string group;
   std::map<TopicPartition, Offset> returned_end = {};
+  bool is_rewound = false;  ///< since the last Producer::send_offsets
+};
+
+struct Writer {
+  std::unique_ptr<Producer> producer;
+  bool is_transactional = false;
 };
 
 struct Process {
@@ -34,7 +40,7 @@ struct Process {
   Observations& out;
   Backend backend = {};
   std::map<int, Reader> readers = {};
-  std::map<int, std::unique_ptr<Producer>> producers = {};
+  std::map<int, Writer> producers = {};
   std::map<int, std::shared_ptr<Table>> tables = {};  ///< by producer
 
   // These return the object that the step names, or throw Skipped.

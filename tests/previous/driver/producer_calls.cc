@@ -6,12 +6,20 @@
 
 #include "tests/previous/driver/calls.h"
 #include "tests/previous/driver/options.h"
+#include "tests/previous/driver/upgrade.h"
 
 namespace oncelog::driver {
 namespace {
 
 /// Stands for the database of a two-phase commit.
 constexpr const char* kTokenFile = "/token";
+
+void destroy_producer(Process& process, int slot) {
+  const auto found = process.producers.find(slot);
+  if (found == process.producers.end()) return;
+  if (!found->second.is_transactional) flush_unless_destructor_does(*found->second.producer);
+  process.producers.erase(found);
+}
 
 void open_producer(Process& process, Step& step) {
   const int slot = step.get("producer", 0);
@@ -23,7 +31,8 @@ void open_producer(Process& process, Step& step) {
   process.out.result(opened.status());
   if (!opened.ok()) return;
   process.out.result((*opened)->identity());
-  process.producers[slot] = std::move(*opened);
+  destroy_producer(process, slot);
+  process.producers[slot] = {std::move(*opened), !step.text("transactional_id").empty()};
 }
 
 std::function<void(Result<Offset>)> delivery_callback(Process& process, Step& step) {
@@ -64,7 +73,7 @@ void complete_transaction(Process& process, Step& step) {
 void add_producer_calls(Calls& calls) {
   calls["Producer.open"] = open_producer;
   calls["Producer.destroy"] = [](Process& process, Step& step) {
-    process.producers.erase(step.get("producer", 0));
+    destroy_producer(process, step.get("producer", 0));
   };
   calls["Producer.send"] = [](Process& process, Step& step) {
     const StepRecord record(process, step, kNoTimestamp);
@@ -84,6 +93,8 @@ void add_producer_calls(Calls& calls) {
     process.out.result(process.producer(step).begin_with(*process.reader(step).consumer));
   };
   calls["Producer.send_offsets"] = [](Process& process, Step& step) {
+    for (auto& [slot, reader] : process.readers)
+      reader.is_rewound = false;
     process.out.result(process.producer(step).send_offsets(step.text("group", "g"),
                                                            group_offsets_of(process, step)));
   };

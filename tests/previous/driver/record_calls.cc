@@ -6,6 +6,7 @@
 
 #include "tests/previous/driver/calls.h"
 #include "tests/previous/driver/options.h"
+#include "tests/previous/driver/upgrade.h"
 
 namespace oncelog::driver {
 namespace {
@@ -73,7 +74,9 @@ void append_marker(Process& process, Step& step) {
 }
 
 FetchRequest request_of(Process& process, Step& step) {
-  return options_of(step, FetchRequest{.offset = process.offset(step, step.partition())});
+  FetchRequest request = options_of(step, default_fetch_request());
+  request.offset = process.offset(step, step.partition());
+  return request;
 }
 
 Isolation isolation_of(Step& step) {

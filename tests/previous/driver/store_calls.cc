@@ -6,6 +6,7 @@
 
 #include "tests/previous/driver/calls.h"
 #include "tests/previous/driver/options.h"
+#include "tests/previous/driver/upgrade.h"
 
 namespace oncelog::driver {
 namespace {
@@ -13,7 +14,8 @@ namespace {
 StoreOptions store_options_of(Process& process, Step& step) {
   if (process.backend.store) throw Skipped();
   const std::string preset = step.text("preset");
-  StoreOptions options{.data_dirs = {"/data"}};
+  StoreOptions options = default_store_options();
+  options.data_dirs = {"/data"};
   if (preset == "application") options = application_preset("/data");
   if (preset == "broker") options = broker_preset({"/data"});
   options.io = process.machine.start_process();
@@ -23,7 +25,7 @@ StoreOptions store_options_of(Process& process, Step& step) {
   options.reserve_bytes = 0;
   options.journal_bytes_max = 64 << 10;
   read_fields(step, options);
-  read_fields(step, options.remote);
+  options.remote = options_of(step, default_remote_options());
   if (step.flag("remote.store")) options.remote.store = process.machine.bucket();
   // Periodic uploads would race with periodic retention.
   if (options.retention_interval_ms > 0) options.remote.interval_ms = 0;
@@ -32,8 +34,10 @@ StoreOptions store_options_of(Process& process, Step& step) {
 
 std::vector<TopicOptions> topics_of(Step& step) {
   std::map<std::string, TopicOptions> known;
-  for (const std::string name : {"a", "b"})
-    known[name] = {name, step.get(name + ".partitions", 1), step.get<Config>(name + ".config")};
+  for (const std::string name : {"a", "b"}) {
+    known[name] = {name, step.get(name + ".partitions", 1),
+                   upgraded(step.get<Config>(name + ".config"))};
+  }
   std::vector<TopicOptions> topics;
   for (const std::string& name : step.get<std::vector<std::string>>("topics", {"a"}))
     topics.push_back(known.contains(name) ? known.at(name) : TopicOptions{name});
@@ -103,8 +107,9 @@ void add_store_calls(Calls& calls) {
   };
   calls["Store.open"] = open_store;
   calls["Store.open_log"] = [](Process& process, Step& step) {
-    process.out.result(
-        process.store().open_log(step.partition(), options_of<LogOptions>(step)).status());
+    const LogOptions options =
+        upgraded(options_of(step, default_log_options()), process.store(), step.partition());
+    process.out.result(process.store().open_log(step.partition(), options).status());
   };
   calls["Store.open_log_with"] = [](Process& process, Step& step) {
     process.out.result(
