@@ -2,8 +2,12 @@
 #include "tests/compat/archive.h"
 
 #include <cstdlib>
+#include <fstream>
 #include <set>
+#include <sstream>
 #include <stdexcept>
+
+#include "oncelog/store.h"
 
 #include "tests/source_dir.h"
 #include "tests/tools/run_program.h"
@@ -34,11 +38,40 @@ std::string journaled_records() {
   std::string records;
   for (const std::string& partition : partitions) {
     if (!fs::exists(partition)) continue;
-    const tools::ProgramRun run = tools::run_program("consume " + partition + " --offsets --read-uncommitted");
+    const tools::ProgramRun run =
+        tools::run_program("consume " + partition + " --offsets --read-uncommitted");
     EXPECT_EQ(run.exit_code, 0) << partition << ": " << run.errors;
     records += run.out;
   }
   return records;
+}
+
+/// The retention.ms in a settings file if someone has set it, and otherwise -1.
+std::int64_t chosen_retention(const fs::path& file) {
+  std::ostringstream content;
+  content << std::ifstream(file).rdbuf();
+  const std::string text = content.str();
+  const std::int64_t stored =
+      std::stoll(text.substr(text.find('=', text.find("\nretention.ms=")) + 1));
+  const bool has_origin = text.find("preallocate=hash=") != std::string::npos;
+  const bool is_named =
+      has_origin ? text.find("=named:retention.ms=") != std::string::npos : stored != 604'800'000;
+  return is_named ? stored : -1;
+}
+
+/// Gives each settings file to a store of its own, so that the archive stays as it is.
+void expect_only_chosen_retention_in_force() {
+  const std::set<std::string> partitions = directories_with("oncelog.settings");
+  const test::TempDirectory probe;
+  fs::create_directory(probe.path("t-0"));
+  const auto store = Store::open({.data_dirs = {probe.string()}, .background = false}).value();
+  for (const fs::path partition : partitions) {
+    fs::copy_file(partition / "oncelog.settings", probe.path("t-0/oncelog.settings"),
+                  fs::copy_options::overwrite_existing);
+    EXPECT_EQ(store->stored_options({"t", 0}).value().retention_ms,
+              chosen_retention(partition / "oncelog.settings"))
+        << partition;
+  }
 }
 
 void expect_all_verified() {
@@ -58,6 +91,7 @@ void Compatibility::unpack(const std::string& release) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no store is open
   if (std::system("tar --no-same-owner -xzf data.tar.gz") != 0)
     throw std::runtime_error("cannot unpack the archive of release " + release);
+  expect_only_chosen_retention_in_force();
   records_before_replay_ = journaled_records();
   EXPECT_NE(records_before_replay_, "");
 }

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/log_settings.h"
 #include "oncelog/oncelog.h"
 
 #include "tests/compat/stores.h"
@@ -141,7 +142,8 @@ Status check_partitions(const PartitionedStore& expected) {
     ONCELOG_TRY_ASSIGN(const auto log, store->open_log({"orders", partition}, {}));
     ONCELOG_TRY_ASSIGN(const std::string records, committed_records(*log));
     EXPECT_EQ(records, expected.records) << log->directory();
-    EXPECT_EQ(log->options().retention_ms == -1, expected.has_settings) << log->directory();
+    EXPECT_EQ(log_settings(*log).origin.named.contains("retention.ms"), expected.has_settings)
+        << log->directory();
   }
   ONCELOG_TRY_ASSIGN(const auto coordinator,
                      TransactionCoordinator::open(store, {.partitions = 1}));

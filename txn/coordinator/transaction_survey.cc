@@ -229,9 +229,13 @@ TransactionPlan TransactionSurvey::plan() const {
     return entry.first >= kFirstLocalProducerId && !entry.second.open.empty() &&
            !recorded_.contains(entry.first);
   });
+  const auto is_unread_state = [this](const LogSummary& log) {
+    return log.name.topic == kTransactionLogTopic && !inspected_.contains(log.name);
+  };
   const bool may_hide_one = store_.was_interrupted() &&
-                            std::ranges::count(store_.data_dirs(), DataDirSummary::State::kFailed,
-                                               &DataDirSummary::state) > 0;
+                            (std::ranges::count(store_.data_dirs(), DataDirSummary::State::kFailed,
+                                                &DataDirSummary::state) > 0 ||
+                             std::ranges::any_of(store_.logs(), is_unread_state));
   if (records_.empty() && !has_unknown_writer && !may_hide_one) return planned;
   const std::vector<std::string> general = store_obstacles();
   planned.obstacles.insert(planned.obstacles.begin(), general.begin(), general.end());

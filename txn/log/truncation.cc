@@ -119,11 +119,7 @@ Status Truncation::mark_for_table(FileSystem& files) const {
   const Offset first = restarts() ? request_.state.log_start : result_->active.offset;
   const Offset end = std::min(request_.state.active.offset, request_.high_watermark);
   if (first >= end) return {};
-  if (first > request_.state.log_start)
-    return record_table_truncation(files, request_.directory, first, end);
-  // An emptied log is a reset, which the table notices by another start than the accepted one.
-  if (table_start_ != result_->log_start) return {};
-  return save_accepted_start(files, request_.directory, result_->log_start + 1);
+  return record_table_truncation(files, request_.directory, first, end);
 }
 
 bool Truncation::ends_below_start() const {

@@ -121,6 +121,7 @@ void LogRegistry::end_move(const TopicPartition& name, const RegisteredLog& log)
 
 Result<RegisteredLog> LogRegistry::begin_delete(const TopicPartition& name) {
   const MutexLock lock(mutex_);
+  entries_.try_emplace(name);  // the log may have lost its directory
   ONCELOG_TRY_ASSIGN(Entry* const entry, find_unclaimed(name));
   entry->claim = Claim::kDelete;
   return entry->log;

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "recovery/inspect/journal_cache.h"
+#include "storage/io/mount_points.h"
 #include "storage/scheduler/scheduled_files.h"
-#include "txn/datadir/mount_points.h"
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"

@@ -50,7 +50,7 @@ Status create() {
   ONCELOG_CHECK(store->open_logs_with({}).empty());
   ONCELOG_TRY(append(*log));
   ONCELOG_TRY(store->close());
-  ONCELOG_CHECK(warnings == 1);  // this store never runs retention
+  ONCELOG_CHECK(warnings == 0);
   return {};
 }
 

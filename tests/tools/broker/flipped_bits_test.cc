@@ -313,8 +313,9 @@ class FlippedBitsAfterACrash : public ::testing::Test {
       EXPECT_EQ(started.error().path, path);
       return true;
     }
+    const bool is_reported = !accept_recorded_losses(copy.io().files(), "/a")->empty();
+    EXPECT_OK(accept_recorded_losses(copy.io().files(), "/a/t-0"));
     const std::vector<std::byte> batch = first_batch_of(**copy.store().open_log({"t", 0}));
-    const bool is_reported = !list_recorded_losses(copy.io().files(), "/a")->empty();
     EXPECT_TRUE(batch == batch_ || (batch.empty() && is_reported)) << path << ", byte " << at;
     return is_reported;
   }

@@ -194,7 +194,7 @@ TEST_F(SettingsCopies, AForkBetweenRetentionAndCompactionRemovesNothing) {
 TEST_F(SettingsCopies, AnUnknownVersionStopsTheStart) {
   create({});
   stop_serving();
-  store_without_origin(50, "version=2");
+  store_without_origin(50, "version=3");
   EXPECT_ERROR(ErrorCode::kUnsupportedFormat, serve(9));
 }
 

@@ -348,6 +348,7 @@ TEST_F(Commands, RecoverBuildsDerivedFilesAgainThatAreTooLarge) {
       SCOPED_TRACE(name + (sidecar ? " with a sidecar" : ""));
       fs::remove_all(at("demo-0"));
       fs::remove(at(".kafka_cleanshutdown"));
+      fs::remove(at("recovery-point-offset-checkpoint"));
       const std::string partition = make_partition();
       if (!sidecar) fs::remove(partition + "/oncelog.sidecar");
       fs::resize_file(partition + "/" + name, 24ULL << 30);

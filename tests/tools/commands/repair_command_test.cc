@@ -177,7 +177,7 @@ TEST_F(RecoverLoss, ARemovedPartitionIsReportedUntilItIsForgotten) {
   const ProgramRun incomplete = back_up();
   EXPECT_EQ(incomplete.exit_code, 1);
   EXPECT_NE(incomplete.errors.find(step), std::string::npos) << incomplete.errors;
-  // The copy lists the partition at offset 0.
+  EXPECT_EQ(produce("backup/a-0").exit_code, 1);
   EXPECT_NE(recover("backup").errors.find("a-0: has a checkpoint entry"), std::string::npos);
 
   const ProgramRun accepted = recover("data --accept-loss --json");
@@ -208,12 +208,19 @@ TEST_F(RecoverLoss, KeepsALogThatIsInAnotherDataDirectory) {
   EXPECT_EQ(produce("data/a-0").out, "300 records at offsets 300 to 599\n");
 }
 
-TEST_F(RecoverLoss, ProduceWarnsWhenItRecreatesARemovedPartition) {
+TEST_F(RecoverLoss, ProduceRefusesALossUntilItIsAccepted) {
   std::filesystem::remove_all(at("data/a-0"));
+  std::ofstream(at("data/b-0/oncelog-lost-300-399")).close();
 
-  EXPECT_NE(produce("data/a-0").errors.find("restarts at offset 0"), std::string::npos);
-  EXPECT_EQ(produce("data/a-0").errors, "");
+  for (const char* const partition : {"data/a-0", "data/b-0"}) {
+    const ProgramRun refused = produce(partition);
+    EXPECT_EQ(refused.exit_code, 1);
+    EXPECT_NE(refused.errors.find("--accept-loss"), std::string::npos) << refused.errors;
+  }
   EXPECT_EQ(produce("data/c-0").errors, "");
+  EXPECT_EQ(recover("data --accept-loss").exit_code, 0);
+  EXPECT_EQ(produce("data/a-0").out, "300 records at offsets 0 to 299\n");
+  EXPECT_EQ(produce("data/b-0").out, "300 records at offsets 300 to 599\n");
 }
 
 TEST_F(RecoverLoss, CheckpointFailsUntilARecordedLossIsAcknowledged) {

@@ -144,6 +144,7 @@ TEST_P(KindOfBug, IsFoundAndNamed) {
 }
 
 TEST_P(KindOfBug, PassesOnceCorrected) {
+  options_.accepted_gaps = {"check", "late_lines"};  // each sample checks only its own bug
   ASSERT_TRUE(has_text(run(GetParam().correct, GetParam().check), "\npassed"));
 
   EXPECT_GT(result_.states_with_lines, 0U);
@@ -182,6 +183,7 @@ TEST_F(CrashedRecovery, PassesIfItReplacesAtomically) {
 TEST_F(CrashedRecovery, MustSyncTheDataThatItFindsAfterAKill) {
   const std::string recovery = "! grep saved data || touch seen";
   const std::string check = "! [ -e seen ] || grep saved data";
+  options_.accepted_gaps = {"check"};
 
   EXPECT_TRUE(
       has_text(run_with(recovery, check), "before create seen, in the recovery from a kill"));

@@ -55,6 +55,7 @@ TEST_F(CallRecorder, OrdersTheAppendsOfConcurrentProcesses) {
 }
 
 TEST_F(CallRecorder, FollowsAWorkloadThatKillsItsWriters) {
+  options_.accepted_gaps = {"check"};
   options_.states = 1;
   const std::string report =
       run("for i in $(seq 20); do (while :; do echo x >>data$i; mkdir d; rmdir d; done) 2>&- &"

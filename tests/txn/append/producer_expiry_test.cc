@@ -34,6 +34,7 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
   void SetUp() override {
     machine_.options().reserve_bytes = 0;
     machine_.options().commit = GetParam();
+    machine_.options().producer_expiry_interval_ms = 0;
     start();
   }
   void start() {

@@ -40,19 +40,12 @@ TEST_F(OpenedBackend, KeepsTheRecordsOfAListedLogWithoutSettingsUnlessARetention
   ASSERT_OK(backend_.close());
   for (const std::string name : {"in", "out"})
     ASSERT_OK(machine_.io().files().unlink("/data/" + name + "-0/" + std::string(kSettingsFile)));
-  const auto warned = std::make_shared<std::vector<std::string>>();
-  machine_.options().listener = [warned](const StoreEvent& event) {
-    if (event.message.find("do not expire") != std::string::npos)
-      warned->push_back(to_string(event.log));
-  };
-
   ASSERT_OK(reopen({{"in", 2, {{"segment.ms", "77"}}}, {"out", 1, {{"retention.ms", "5"}}}}));
   ASSERT_OK(reopen());
 
   EXPECT_EQ(log({"in", 0})->options().retention_ms, -1);
   EXPECT_EQ(log({"in", 1})->options().retention_ms, -1);
   EXPECT_EQ(log({"out", 0})->options().retention_ms, 5);
-  EXPECT_EQ(*warned, std::vector<std::string>{"in-0"});
 }
 
 TEST_F(OpenedBackend, NamesAnInvalidTopicAndReleasesTheDirectory) {

@@ -31,8 +31,9 @@ class ChangelogLoss {
   ChangelogLoss(Kind kind, const std::string& data_dir, std::string id)
       : kind_(kind), id_(std::move(id)), directory_(data_dir + '/' + id_ + "-0") {}
 
-  bool is_reset() const { return kind_ == Kind::kDeleteAllRecords; }
-  bool keeps_entries() const { return !is_reset() && kind_ != Kind::kRemoveDirectory; }
+  bool keeps_entries() const {
+    return kind_ != Kind::kDeleteAllRecords && kind_ != Kind::kRemoveDirectory;
+  }
 
   /// Writes all entries again in each of two segments, so that either can be lost.
   Status begin(const Backend& backend, const Counts& entries) {
@@ -49,7 +50,8 @@ class ChangelogLoss {
       ONCELOG_TRY(log->flush());
     }
     if (kind_ == Kind::kDeleteFirstRecords) return log->delete_records(second_).status();
-    if (is_reset()) return log->delete_records(log->offsets().log_end).status();
+    if (kind_ == Kind::kDeleteAllRecords)
+      return log->delete_records(log->offsets().log_end).status();
     return kind_ == Kind::kTruncate ? log->truncate(second_) : Status();
   }
   /// Whether `finish` changes files, for which the store must have been closed cleanly.
@@ -78,12 +80,6 @@ class ChangelogLoss {
     const auto table = oncelog::Table::open(*producer, id_);
     if (!table.ok() && table.error().code != ErrorCode::kDamaged) return table.error();
     return !table.ok();
-  }
-  /// As a program that lists the topic.
-  Status recreate(const Backend& backend) const {
-    if (backend.store->find_log({id_, 0}).ok()) return {};
-    return backend.store->open_log_with({id_, 0}, {.config = {{"cleanup.policy", "compact"}}})
-        .status();
   }
   Status accept(FileSystem& files) const {
     return accept_recorded_losses(files, directory_).status();

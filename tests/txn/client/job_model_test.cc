@@ -376,8 +376,7 @@ class Sequence {
                         [&](FileSystem& files) { return loss.finish(files, away); }));
     for (int attempt = 0; attempt < 2; ++attempt) {
       ONCELOG_TRY_ASSIGN(const bool is_refused, loss.is_refused(backend_));
-      ONCELOG_TRY(require(is_refused != loss.is_reset(), "a table opens despite a loss, or not"));
-      ONCELOG_TRY(loss.recreate(backend_));
+      ONCELOG_TRY(require(is_refused, "a table opens despite a loss"));
       ONCELOG_TRY(restart(one_in(2)));
     }
     if (!loss.keeps_entries()) counts_[id].clear();

@@ -31,9 +31,8 @@ class TableLoss : public TableFixture {
       const Status started = start(topics);
       ASSERT_FALSE(started.ok());
       EXPECT_EQ(started.error().code, ErrorCode::kDamaged);
-      EXPECT_EQ(started.error().path, kDirectory);
-      for (const std::string& part : {cause, std::string("backup"), std::string("reset the job"),
-                                      std::string("--accept-loss")})
+      EXPECT_EQ(started.error().path, cause == "journal" ? "/data" : kDirectory);
+      for (const std::string& part : {cause, std::string("restore"), std::string("--accept-loss")})
         EXPECT_NE(started.error().message.find(part), std::string::npos) << started.error().message;
     }
     ASSERT_OK(stop());
@@ -52,13 +51,6 @@ class TableLoss : public TableFixture {
     EXPECT_TRUE(has_errors());
     EXPECT_EQ(accept_recorded_losses(files(), kDirectory).value().size(), 1U);
     expect_clean_starts(remaining_keys);
-  }
-  void expect_reset() {
-    ASSERT_OK(start());
-    EXPECT_EQ(keys(), 0);
-    EXPECT_EQ(problems("the table starts empty"), 1);
-    ASSERT_OK(write(0, 2));
-    expect_clean_starts(2);
   }
   void move_first_segment(const std::string& from, const std::string& to) {
     for (const std::string suffix : {".log", ".index", ".timeindex"}) {
@@ -117,7 +109,8 @@ TEST_F(TableLoss, OfARecoveryThatTruncatesIsRefusedUntilItIsAccepted) {
   corrupt_second_segment();
   ASSERT_OK(files().unlink(std::string(kDirectory) + "/oncelog.sidecar"));
   backend_ = {.store = Store::open(options_on(machine_)).value()};
-  ASSERT_OK(backend_.store->open_log_with({"state", 0}, {.on_damage = OnDamage::kCut}));
+  EXPECT_ERROR(ErrorCode::kDamaged,
+               backend_.store->open_log_with({"state", 0}, {.on_damage = OnDamage::kCut}));
   expect_refusals_until_accepted("offsets 11 to 16", 10);
 }
 
@@ -146,27 +139,9 @@ TEST_F(TableLoss, CountsFromTheStartOfAnAdoptedChangelog) {
 TEST_F(TableLoss, OfTheDirectoryIsRefusedUntilItIsPutBack) {
   ASSERT_OK(stop());
   ASSERT_OK(files().rename(kDirectory, "/away"));
-  expect_refusals("the directory is missing");
+  expect_refusals("its directory is missing");
   ASSERT_OK(files().rename("/away", kDirectory));
   expect_clean_starts(15);
-}
-
-TEST_F(TableLoss, OfTheDirectoryIsRefusedAlthoughAListHasCreatedItAgain) {
-  ASSERT_OK(stop());
-  ASSERT_OK(files().rename(kDirectory, "/away"));
-  ASSERT_OK(reopen({kListed}));
-  EXPECT_EQ(problems("its directory was missing"), 1);
-  expect_refusals_until_accepted("was missing", 0);
-}
-
-TEST_F(TableLoss, OfTheDirectoryIsRefusedAlthoughAToolHasCreatedItWithoutItsPolicy) {
-  ASSERT_OK(stop());
-  ASSERT_OK(files().rename(kDirectory, "/away"));
-  ASSERT_OK(reopen());
-  const auto created = backend_.store->open_log({"state", 0});
-  ASSERT_OK(created);
-  ASSERT_OK((*created)->configure({{"cleanup.policy", "compact"}}));
-  expect_refusals("was missing");
 }
 
 TEST_F(TableLoss, CanBeAcceptedBeforeATableHasReportedIt) {
@@ -175,19 +150,8 @@ TEST_F(TableLoss, CanBeAcceptedBeforeATableHasReportedIt) {
   ASSERT_OK(accept_recorded_losses(files(), kDirectory));
   expect_clean_starts(0);
   ASSERT_OK(files().rename(kDirectory, "/away"));
-  ASSERT_OK(reopen({kListed}));
-  ASSERT_OK(stop());
   ASSERT_OK(accept_recorded_losses(files(), kDirectory));
   expect_clean_starts(0);
-}
-
-TEST_F(TableLoss, OfAListedDirectoryEndsWhenTheOriginalReplacesTheNewOne) {
-  ASSERT_OK(stop());
-  ASSERT_OK(files().rename(kDirectory, "/away"));
-  expect_refusals("was missing", {{"state"}});
-  ASSERT_OK(files().rename(kDirectory, "/empty"));
-  ASSERT_OK(files().rename("/away", kDirectory));
-  expect_clean_starts(15);
 }
 
 TEST_F(TableLoss, OfAJournalIsRefusedUntilItIsAccepted) {
@@ -206,21 +170,49 @@ TEST_F(TableLoss, IsNoneAfterTheTopicWasDeleted) {
   expect_clean_starts(0);
 }
 
-TEST_F(TableLoss, OfAllRecordsIsAReset) {
-  ASSERT_OK(changelog()->delete_records(changelog()->offsets().log_end));
+TEST_F(TableLoss, OfTheDirectoryIsRefusedAlthoughTheTopicIsListed) {
   ASSERT_OK(stop());
-  EXPECT_FALSE(has_errors());
-  expect_reset();
+  ASSERT_OK(files().rename(kDirectory, "/away"));
+  expect_refusals("is missing", {kListed});
 }
 
-TEST_F(TableLoss, OfAllButAMarkerIsAReset) {
+TEST_F(TableLoss, OfADirectoryThatAnEarlierReleaseCreatedAgainIsRefused) {
+  ASSERT_OK(stop());
+  ASSERT_OK(files().open(std::string(kDirectory) + "/oncelog-recreated", OpenMode::kCreate));
+  expect_refusals_until_accepted("was missing", 15);
+}
+
+TEST_F(TableLoss, OfAllRecordsIsRefusedUntilItIsAccepted) {
+  ASSERT_OK(changelog()->delete_records(changelog()->offsets().log_end));
+  expect_refusals_until_accepted("offsets 0 to 16", 0);
+}
+
+TEST_F(TableLoss, OfAllButAMarkerIsRefusedUntilItIsAccepted) {
   ASSERT_OK(changelog()->delete_records(changelog()->offsets().log_end - 1));
-  expect_reset();
+  expect_refusals_until_accepted("offsets 0 to 15", 0);
 }
 
-TEST_F(TableLoss, OfAllRecordsByATruncationIsAReset) {
+TEST_F(TableLoss, OfAllRecordsByATruncationIsRefusedUntilItIsAccepted) {
   ASSERT_OK(changelog()->truncate(0));
-  expect_reset();
+  expect_refusals_until_accepted("offsets 0 to 16", 0);
+}
+
+TEST_F(TableLoss, IsNoneAfterEveryKeyWasErasedAndCompacted) {
+  ASSERT_OK(start());
+  const auto producer = Producer::open(backend_, {.transactional_id = "p"}).value();
+  const auto table = oncelog::Table::open(*producer, "state").value();
+  ASSERT_OK(producer->begin());
+  for (int key = 0; key < 15; ++key)
+    ASSERT_OK(table->erase(std::to_string(key)));
+  ASSERT_OK(producer->commit());
+  for (int pass = 0; pass < 4; ++pass) {
+    ASSERT_OK(changelog()->roll());
+    machine_.io().clock().advance_ms(1000);
+    ASSERT_OK(changelog()->compact());
+    ASSERT_OK(changelog()->apply_retention());
+  }
+  EXPECT_TRUE(list_recorded_losses(files(), kDirectory).value().empty());
+  EXPECT_EQ(changelog()->offsets().log_start, 0);
 }
 
 TEST_F(TableLoss, IsFoundInABackupAndInACopy) {
@@ -246,10 +238,10 @@ TEST_F(TableLoss, OfATruncationIsNeverHiddenByACrash) {
   const auto work = [&] { ASSERT_OK(changelog()->truncate(kSecond)); };
   machine_.for_each_crash_state(work, [](SimMachine& crashed) {
     const Backend backend = Backend::open(options_on(crashed)).value();
-    const auto producer = Producer::open(backend, {.transactional_id = "p"}).value();
-    const auto table = oncelog::Table::open(*producer, "state");
+    const auto producer = Producer::open(backend, {.transactional_id = "p"});
+    const auto table = producer.ok() ? oncelog::Table::open(**producer, "state") : producer.error();
     EXPECT_TRUE(table.ok() ? (*table)->get("14").value().has_value()
-                           : table.error().code == ErrorCode::kDamaged);
+                           : table.error().message.find("--accept-loss") != std::string::npos);
   });
 }
 

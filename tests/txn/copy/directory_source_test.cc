@@ -215,7 +215,7 @@ TEST_F(DirectoryCopy, AnOldCopyUnderANewerHighWatermarkIsALoss) {
   set_checkpoint("/backup/replication-offset-checkpoint", 6);
 
   ASSERT_OK(machine_.start({"/backup"}));
-  ASSERT_OK(machine_.store().open_log({"t", 0}));
+  EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().open_log({"t", 0}));
 
   EXPECT_EQ(losses_in("/backup/t-0"), "oncelog-lost-3-5");
 }

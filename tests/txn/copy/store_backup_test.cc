@@ -210,6 +210,7 @@ TEST_P(StoreBackup, FailsIfAClosedLogIsUsed) {
 }
 
 TEST_P(StoreBackup, LetsRetentionFreeAFullDisk) {
+  machine_.options().retention_interval_ms = 0;  // it would end before the disk has space again
   machine_.options().background = true;
   start(3);
   ASSERT_EQ(last().directory(), "/a/t-2");

@@ -276,7 +276,8 @@ constexpr std::array kCoordinatorCalls{
               ASSERT_OK(w.machine().start({"/a", "/b"}));
               ASSERT_OK(w.store().open_log({"t", 0}));
               EXPECT_EQ(w.machine().paths_with(".transactions/").size(), 2U);
-              ASSERT_OK(w.open_backend().coordinator->close());
+              static_cast<void>(w.store().open_logs(nullptr));
+              ASSERT_OK(w.open_backend().close());
               EXPECT_TRUE(w.machine().paths_with(".transactions/").empty());
             }},
     CostRow{"StoreAndForgetGroup",

@@ -67,7 +67,7 @@ class WholeProduce : public SingleBroker,
   int running_ = 0;
 };
 
-TEST_P(WholeProduce, ARefusedPartitionFailsNoOtherAndDoesNotJoin) {
+TEST_P(WholeProduce, ARefusedPartitionFailsNoOtherAndJoinsOnlyIfItsBatchIsInvalid) {
   const TransactionalProducer fenced = init(2);
   const TransactionalProducer producer = init(2);
   const auto deleted = machine_.store().open_log({"t", 3}).value();
@@ -81,7 +81,8 @@ TEST_P(WholeProduce, ARefusedPartitionFailsNoOtherAndDoesNotJoin) {
   batches.push_back({logs_[0], make_batch({})});
 
   EXPECT_EQ(produce(std::move(batches), {12, "shop"}), (Offsets{-47, -2, 0, -3, -3, -17, 0}));
-  EXPECT_EQ(coordinator().describe("shop").value().partitions, std::vector{logs_[2]->name()});
+  EXPECT_EQ(coordinator().describe("shop").value().partitions,
+            (std::vector{logs_[1]->name(), logs_[2]->name()}));
 }
 
 TEST_P(WholeProduce, OlderVersionsAreOnlyVerified) {

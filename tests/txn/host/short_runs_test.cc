@@ -79,7 +79,6 @@ TEST_P(ShortRuns, FreeDeletedRecords) {
 }
 
 TEST_P(ShortRuns, ApplyRetentionWhenTheyClose) {
-  machine_.options().retention_interval_ms = 300'000;
   for (int run = 0; run < 4; ++run) {
     machine_.io().clock().advance_ms(3'600'000);
     start({{"retention.ms", "60000"}, {"segment.ms", "60000"}});
@@ -91,7 +90,6 @@ TEST_P(ShortRuns, ApplyRetentionWhenTheyClose) {
 }
 
 TEST_P(ShortRuns, ApplyRetentionWithinHalfAMinuteIfTheyAreKilled) {
-  machine_.options().retention_interval_ms = 300'000;
   start({{"retention.ms", "1000"}});
   append(1);
 
@@ -102,6 +100,7 @@ TEST_P(ShortRuns, ApplyRetentionWithinHalfAMinuteIfTheyAreKilled) {
 }
 
 TEST_P(ShortRuns, ApplyNoRetentionWithoutItsInterval) {
+  machine_.options().retention_interval_ms = 0;
   start({{"retention.ms", "1000"}});
   append(1);
   pass_seconds(2);

@@ -155,6 +155,7 @@ TEST_F(FailedLogs, ReportTheOffsetsThatCorruptFramesCannotRestore) {
     corrupt_frame(sequence);
   fail_logs(FaultPoint::kFsync);
 
+  machine_.log_options().visibility = Visibility::kEmbedder;  // opens despite the recorded loss
   machine_.reopen_logs();
   machine_.settle();
 

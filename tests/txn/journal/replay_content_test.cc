@@ -106,6 +106,7 @@ TEST_F(ReplayContent, RecordsALossForEntriesThatFollowACorruptHeader) {
 TEST_F(ReplayContent, KeepsDifferentBatchesAndRecordsTheEntriesAsLost) {
   append_records(machine_.log(), 3);
 
+  machine_.log_options().visibility = Visibility::kEmbedder;  // opens despite the recorded loss
   replay_over(batches(0, {7}));
   machine_.lose_power();
   machine_.start();
@@ -190,6 +191,7 @@ TEST_F(ReplayContent, DoesNotExtendASegmentThatCompactionHasShortened) {
   machine_.kill();
   ASSERT_OK(machine_.disk().write_file(journal_, old_journal));
 
+  machine_.log_options().visibility = Visibility::kEmbedder;  // opens despite the recorded loss
   machine_.start();
 
   EXPECT_EQ(numbers_in(machine_.log()), (Numbers{0, 2}));

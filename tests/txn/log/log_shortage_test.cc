@@ -79,6 +79,7 @@ class ShortageRig {
   void open() {
     io_ = std::make_shared<SimIo>(disk_, SimOptions{});
     StoreOptions options;
+    options.compaction_interval_ms = 0;
     options.data_dirs = data_dirs_;
     options.io = std::make_shared<FaultIo>(io_, faults_);
     options.driver = Driver::kCaller;

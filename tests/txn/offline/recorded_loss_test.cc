@@ -74,17 +74,18 @@ class DamageReports : public ::testing::Test {
 /// The store has not seen the directory before the test writes it.
 class KafkaLoss : public DamageReports {
  protected:
-  std::shared_ptr<Log> open_kafka_log(const Offsets& offsets, Offset high_watermark,
-                                      const LogOptions& options = {}) {
+  Result<std::shared_ptr<Log>> open_kafka_log(const Offsets& offsets, Offset high_watermark,
+                                              const LogOptions& options = {}) {
     sim_.kill();
     put_kafka_log(offsets, high_watermark);
     sim_.open();
-    return sim_.open_log(options);
+    return sim_.store().open_log({"t", 0}, options);
   }
+  static constexpr LogOptions kReplica{.visibility = Visibility::kEmbedder};
 };
 
-TEST_F(KafkaLoss, ReachesEventsAndMetrics) {
-  const std::shared_ptr<Log> log = open_kafka_log({0, 1}, 10);
+TEST_F(KafkaLoss, OfAReplicaReachesEventsAndMetrics) {
+  ASSERT_OK(open_kafka_log({0, 1}, 10, kReplica));
 
   EXPECT_EQ(damaged_events(), 1);
   EXPECT_EQ(metric("log_lost_offsets"), 8);
@@ -92,18 +93,17 @@ TEST_F(KafkaLoss, ReachesEventsAndMetrics) {
   EXPECT_EQ(metric("damaged_logs"), 1);
 }
 
-TEST_F(KafkaLoss, IsReportedUntilItIsAccepted) {
-  std::shared_ptr<Log> log = open_kafka_log({0, 1}, 4);
-  for (int i = 0; i < 5; ++i)
-    must_append(*log, make_batch({}));
+TEST_F(KafkaLoss, IsRefusedUntilItIsAccepted) {
+  EXPECT_ERROR(ErrorCode::kDamaged, open_kafka_log({0, 3}, 6));
+  sim_.kill();
+  sim_.open();
 
-  for (const Restart how : {Restart::kPower, Restart::kClean}) {
-    restart(sim_, log, how);
-    EXPECT_EQ(damaged_events(), 1);
-    EXPECT_TRUE(verified().has_errors());
-    EXPECT_EQ(verified().affected_records, 2);
-  }
-  EXPECT_EQ(accept_recorded_losses(sim_.io().files(), "data/t-0").value().size(), 1U);
+  EXPECT_ERROR(ErrorCode::kDamaged, sim_.store().open_log({"t", 0}));
+  EXPECT_EQ(damaged_events(), 1);
+  EXPECT_EQ(metric("damaged_logs"), 1);
+  EXPECT_EQ(verified().affected_records, 4);
+  EXPECT_EQ(accept_recorded_losses(sim_.io().files(), "data/t-0").value().size(), 2U);
+  std::shared_ptr<Log> log = sim_.open_log();
   restart(sim_, log, Restart::kPower);
 
   EXPECT_EQ(damaged_events(), 0);
@@ -112,22 +112,22 @@ TEST_F(KafkaLoss, IsReportedUntilItIsAccepted) {
 }
 
 TEST_F(KafkaLoss, IsCopiedToABackup) {
-  ASSERT_OK(open_kafka_log({0, 1}, 4)->checkpoint_to("backup"));
+  ASSERT_OK(open_kafka_log({0, 1}, 4, kReplica).value()->checkpoint_to("backup"));
   EXPECT_EQ(verify_partition(sim_.io().files(), "backup/t-0").value().affected_records, 2);
 }
 
 TEST_F(KafkaLoss, IncludesMissingSegments) {
-  open_kafka_log({0, 3}, 6);
+  EXPECT_FALSE(open_kafka_log({0, 3}, 6).ok());
   EXPECT_EQ(recorded(), (Ranges{{1, 2}, {4, 5}}));
 }
 
 TEST_F(KafkaLoss, IsNotExcusedByTheDurabilityOfTheNextWriter) {
-  open_kafka_log({0}, 3, {.durability = Durability::kWritten});
+  EXPECT_FALSE(open_kafka_log({0}, 3, {.durability = Durability::kWritten}).ok());
   EXPECT_EQ(recorded(), (Ranges{{1, 2}}));
 }
 
 TEST_F(KafkaLoss, IsNotInventedForACompleteLog) {
-  open_kafka_log({0, 1}, 2);
+  ASSERT_OK(open_kafka_log({0, 1}, 2));
   EXPECT_EQ(recorded(), Ranges());
   EXPECT_EQ(damaged_events(), 0);
 }

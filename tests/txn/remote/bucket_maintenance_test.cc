@@ -145,8 +145,7 @@ TEST_F(BucketMaintenance, UploadsPassLostSegmentsOnceTheLossIsAccepted) {
   for (const char* const file :
        {"00000000000000000004.log", "00000000000000000008.log", "oncelog.sidecar"})
     ASSERT_OK(node_.machine.disk().remove_file(std::string("/data/orders-0/") + file));
-  ASSERT_OK(node_.reopen());
-  EXPECT_ERROR(ErrorCode::kOffsetGap, node_.log->sync_remote());
+  EXPECT_ERROR(ErrorCode::kDamaged, node_.reopen());
 
   ASSERT_OK(accept_recorded_losses(node_.machine.io().files(), "/data/orders-0"));
   ASSERT_OK(store().close());

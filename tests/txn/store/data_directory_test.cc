@@ -377,6 +377,7 @@ TEST_P(StoreDirectory, ForgetsTheCheckpointOfALogWhoseDirectoryWent) {
   fs::remove_all(file("t-0"));
   {
     const std::shared_ptr<Store> store = open();
+    ASSERT_TRUE(store->delete_log({"t", 0}).ok());
     const std::shared_ptr<Log> log = open_log(*store);
     ASSERT_NE(log, nullptr);
     EXPECT_EQ(log->offsets().log_end, 0);

@@ -62,8 +62,22 @@ TEST_F(HousekeepingTest, DoesWhatItIsAskedFor) {
   EXPECT_GT(store_->metrics().segments_deleted, 5U);
 }
 
-TEST_F(HousekeepingTest, DoesNothingByItself) {
+TEST_F(HousekeepingTest, RunsByDefaultAndDeletesOnlyByARetentionThatIsSet) {
   open({});
+  const std::shared_ptr<Log> kept = open_log("kept", {});
+  const std::shared_ptr<Log> expiring = open_log("expiring", {.retention_ms = 60'000});
+  for (const std::shared_ptr<Log>& log : {kept, expiring})
+    must_append(*log, make_batch({}));
+
+  io_->clock().advance_ms(std::int64_t{30} * 86'400'000);
+  pass_seconds(5);
+
+  EXPECT_EQ(kept->offsets().log_start, 0);
+  EXPECT_EQ(expiring->offsets().log_start, 1);
+}
+
+TEST_F(HousekeepingTest, DoesNothingInMaintenance) {
+  open({.maintenance = true});
   const std::shared_ptr<Log> table = open_log("table", compacted_options());
   for (int i = 0; i < 40; ++i)
     put(*table, "k", std::string(200, 'x'));

@@ -7,9 +7,9 @@
 #include "oncelog/consumer.h"
 #include "oncelog/recorded_loss.h"
 
+#include "storage/io/mount_points.h"
 #include "tests/support/sim_machine.h"
 #include "tests/support/temp_directory.h"
-#include "txn/datadir/mount_points.h"
 
 namespace oncelog::testing::known_loss_test {
 namespace {
@@ -171,7 +171,7 @@ TEST_F(KnownLoss, StopsOnlyAJobThatUsesTheLog) {
 }
 
 TEST(MountPoints, RefuseAStoreOnlyBelowOneThatIsListedAndNotMounted) {
-  const TempDirectory temp;
+  const test::TempDirectory temp;
   const std::string root = temp.string();
   const std::string wanted = root + "/fstab";
   const std::string mounted = root + "/mounts";

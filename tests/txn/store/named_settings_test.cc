@@ -39,9 +39,9 @@ class NamedSettings : public ::testing::Test {
 };
 
 TEST_F(NamedSettings, StayNamedAtTheirDefault) {
-  const auto log = open({{"retention.ms", "604800000"}, {"preallocate", "true"}});
+  const auto log = open({{"retention.ms", "-1"}, {"preallocate", "true"}});
   ASSERT_OK(log->set_options({.segment_ms = 5}));
-  EXPECT_EQ(stored().origin.named, (Config{{"retention.ms", "604800000"}, {"segment.ms", "5"}}));
+  EXPECT_EQ(stored().origin.named, (Config{{"retention.ms", "-1"}, {"segment.ms", "5"}}));
 }
 
 TEST_F(NamedSettings, NeverIncludeABrokersDefault) {
@@ -50,7 +50,7 @@ TEST_F(NamedSettings, NeverIncludeABrokersDefault) {
   options.segment_ms = 5;
   ASSERT_OK(log->set_options(options));
   restart();
-  EXPECT_EQ(open({{"flush.ms", "6"}})->options().retention_ms, 99);
+  EXPECT_EQ(open({{"flush.ms", "6"}})->options().retention_ms, -1);
   EXPECT_EQ(stored().origin.named, (Config{{"flush.ms", "6"}, {"segment.ms", "5"}}));
 }
 
@@ -161,7 +161,7 @@ TEST_F(NamedSettings, ThatKeepLessAreStoredWhenSpaceReturns) {
 }
 
 TEST_F(NamedSettings, AreStoredByALogThatIsReadOnly) {
-  auto log = open();
+  auto log = open({{"retention.ms", "99999999"}});
   for (int i = 0; i < 2; ++i) {
     RecordBatchBuilder batch;
     batch.add({.value = "v"});
@@ -194,7 +194,8 @@ TEST_F(NamedSettings, NeedAValidOrigin) {
 TEST(AddedPartition, GetsTheSettingsOfThePartitionThatKeepsMost) {
   const StoreOptions options{
       {"/data"}, std::make_shared<SimIo>(std::make_shared<SimDisk>()), Driver::kCaller};
-  const Backend first = Backend::open(options, {{"t", 3, {{"segment.ms", "5"}}}}).value();
+  const Backend first =
+      Backend::open(options, {{"t", 3, {{"segment.ms", "5"}, {"retention.ms", "7"}}}}).value();
   ASSERT_OK(first.store->find_log({"t", 1}).value()->configure({{"retention.ms", "-1"}}));
   ASSERT_OK(first.close());
   const Backend second = Backend::open(options, {{"t", 4, {{"flush.ms", "6"}}}}).value();

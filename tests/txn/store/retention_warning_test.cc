@@ -39,7 +39,7 @@ class RetentionWarning : public ::testing::Test {
   }
   std::string open_with_log_options() const {
     return stderr_of([this](Store& store) {
-      return store.open_log(name_, {.durability = Durability::kWritten}).status();
+      return store.open_log(name_, {.retention_ms = 604'800'000}).status();
     });
   }
   static void expect_one_warning(const std::string& printed) {
@@ -59,8 +59,9 @@ TEST_F(RetentionWarning, IsPrintedOnceByTheOpenThatReplacesTheSetting) {
 }
 
 TEST_F(RetentionWarning, IsPrintedOnceBySetOptions) {
-  expect_one_warning(
-      stderr_of([this](Store& store) { return store.open_log(name_).value()->set_options({}); }));
+  expect_one_warning(stderr_of([this](Store& store) {
+    return store.open_log(name_).value()->set_options({.retention_ms = 604'800'000});
+  }));
 }
 
 TEST_F(RetentionWarning, GoesOnlyToAListenerIfThereIsOne) {

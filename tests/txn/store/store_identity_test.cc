@@ -171,7 +171,7 @@ TEST_F(Identity, TheBrokerEpochIsWithheldOnceRecordsAreMissing) {
   close_with_records({"/removed"}, 9);
   machine_.rename("/removed/t-0", "/elsewhere");
   EXPECT_EQ(epoch_after_start({"/removed"}), -1);
-  ASSERT_OK(machine_.store().open_log({"t", 0}));
+  ASSERT_OK(machine_.store().open_log_with({"t", 0}, {.visibility = Visibility::kEmbedder}));
   ASSERT_OK(machine_.store().close());
   EXPECT_EQ(epoch_after_start({"/removed"}), -1);
 }

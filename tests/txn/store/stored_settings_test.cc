@@ -137,7 +137,8 @@ TEST_F(StoredSettings, ExplicitOptionsWarnOfEachShorterRetention) {
                                                .min_compaction_lag_ms = 7,
                                                .delete_retention_ms = 99'000'000}));
   restart();
-  ASSERT_OK(machine_.store().open_log(kTable, {.retention_bytes = 800, .cleanup_compact = true}));
+  ASSERT_OK(machine_.store().open_log(
+      kTable, {.retention_ms = 604'800'000, .retention_bytes = 800, .cleanup_compact = true}));
   for (const char* const part :
        {"retention.ms=-1 with 604800000", "retention.bytes=900 with 800",
         "min.compaction.lag.ms=7 with 0", "delete.retention.ms=99000000 with 86400000"}) {
@@ -149,7 +150,7 @@ TEST_F(StoredSettings, ReconfiguringAnOpenLogWarnsOnlyOfAShorterRetention) {
   const auto log = machine_.store().open_log(kTable).value();
   ASSERT_OK(log->set_options({.retention_ms = -1}));
   EXPECT_EQ(warnings_with("replace the stored"), 0);
-  ASSERT_OK(log->set_options({.segment_bytes = 4096}));
+  ASSERT_OK(log->set_options({.retention_ms = 604'800'000}));
   EXPECT_EQ(warnings_with("retention.ms=-1 with 604800000"), 1);
 }
 
@@ -318,22 +319,6 @@ TEST_F(StoredSettings, TheyFollowABackupAndAMove) {
   EXPECT_EQ(stored_segment_bytes(), 4096);
   ASSERT_OK(machine_.start({"/backup"}));
   EXPECT_EQ(stored_segment_bytes(), 4096);
-}
-
-TEST_F(StoredSettings, CleanupThatTheStoreNeverRunsIsWarnedOfOnce) {
-  const std::shared_ptr<Log> plain = machine_.store().open_log({"plain", 0}).value();
-  EXPECT_EQ(warnings_with(""), 0);
-  create();
-  ASSERT_OK(machine_.store().open_log({"table", 1}, table_options()));
-  ASSERT_OK(plain->set_options({.retention_ms = 1000}));
-  EXPECT_EQ(warnings_with("compaction_interval_ms"), 1);
-  EXPECT_EQ(warnings_with("retention_interval_ms"), 1);
-
-  machine_.options().background = true;
-  machine_.options().retention_interval_ms = machine_.options().compaction_interval_ms = 1000;
-  restart();
-  EXPECT_EQ(machine_.store().open_logs(nullptr).size(), 3U);
-  EXPECT_EQ(warnings_with(""), 0);
 }
 
 TEST(MustExist, CreatesNeitherAStoreNorALog) {

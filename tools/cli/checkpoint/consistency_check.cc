@@ -21,7 +21,7 @@ bool is_transactional_producer(const ProducerInfo& producer) {
 }
 
 /// Why a partition must agree with others, if one must. The copy itself reports one that cannot be
-/// read. The coordinators may be in another data directory, so the producers count too.
+/// read. The producers show transactions even if the coordinator is in another data directory.
 std::optional<std::string> find_dependency(FileSystem& files,
                                            const std::vector<std::string>& partitions) {
   for (const std::string& path : partitions) {
@@ -30,8 +30,7 @@ std::optional<std::string> find_dependency(FileSystem& files,
     const TopicPartition name = log->directory().name.value_or(TopicPartition());
     if (name.topic == "__consumer_offsets") return text("{} has group offsets", to_string(name));
     const Result<LogState> state = log->state();
-    if (name.topic == "__transaction_state" ||
-        (state.ok() && std::ranges::any_of(state->producers, is_transactional_producer)))
+    if (state.ok() && std::ranges::any_of(state->producers, is_transactional_producer))
       return text("{} has transactions", to_string(name));
   }
   return std::nullopt;

@@ -32,6 +32,7 @@ struct MigrateArguments {
   migrate::SourceOptions source;
   migrate::TargetOptions target;
   bool json = false;
+  bool no_transactions = false;
 };
 
 Result<Properties> read_client_config(const std::string& path) {
@@ -72,6 +73,9 @@ Result<migrate::TargetOptions> target_options_of(const MigrateArguments& argumen
 }
 
 Status check_migration_output(FileSystem& files, const MigrateArguments& arguments) {
+  if (arguments.no_transactions && arguments.target.transactions)
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--transactions and --no-transactions are mutually exclusive");
   namespace fs = std::filesystem;
   const bool by_files = !arguments.to_files.empty();
   if (by_files != arguments.target.connection.brokers.empty())
@@ -240,8 +244,9 @@ void add_migrate(Cli& cli) {
       .text("--id", target.id, "the group that stores the progress, and the transactional id")
       .number("--transaction-bytes", target.transaction_bytes,
               "commit the progress after this many bytes, even within a partition", 1)
-      .flag("--transactions,!--no-transactions", target.transactions,
+      .flag("--transactions", target.transactions,
             "copy in transactions, which fences other runs; consumers then need read_committed")
+      .flag("--no-transactions", arguments->no_transactions, "copy without transactions (default)")
       .seconds("--timeout", arguments->timeout_ms, "how long to wait for each request", 1000,
                300'000)
       .flag("--skip-undecided", source.skip_undecided,

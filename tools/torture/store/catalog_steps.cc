@@ -61,7 +61,7 @@ void create_in_bulk(Node& node, const std::vector<std::size_t>& logs, sim::Rando
     outcomes = await_call<std::vector<OpenOutcome>>(store, start);
   } else if (wanted.size() == 1 && node.swarm.seed % 3 == 0) {
     call = "create_logs_as";
-    outcomes = create_logs_as(store, {{wanted.at(0), {.defaults = SettingsDefaults::kBroker}}});
+    outcomes = create_logs_as(store, {{wanted.at(0), origin_of_broker(wanted.at(0).options)}});
   } else {
     outcomes = store.create_logs(wanted);
   }

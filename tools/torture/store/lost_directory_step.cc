@@ -27,7 +27,8 @@ void check_lost_directory(Node& node, std::size_t log, const std::string& direct
   const auto io = std::make_shared<SimIo>(disk);
   FileSystem& files = io->files();
   const Result<PartitionDirectory> found = find_partition(files, directory);
-  if (!found.ok() || !found->checkpoints.clean || found->checkpoints.recovery_point <= 0) return;
+  if (!found.ok() || !found->checkpoints.clean_shutdown || found->checkpoints.recovery_point <= 0)
+    return;
   // The checkpoints cannot distinguish this loss from the removal of an obsolete copy.
   for (const std::string& data_dir : node.known.directories.paths) {
     const Result<PartitionListing> listing = list_partitions(files, data_dir);

@@ -95,8 +95,7 @@ void start_options(Node& node, std::size_t log, const LogOptions& options) {
     node.incarnation(log).store_settings(options,
                                          !node.is_disturbed() && !node.world.is_overlapping);
   });
-  if (as_broker)
-    return set_log_settings(handle, {options, {.defaults = SettingsDefaults::kBroker}}, done);
+  if (as_broker) return set_log_settings(handle, {options, origin_of_broker(options)}, done);
   by_name ? handle.configure(stored_config(options), done) : handle.set_options(options, done);
 }
 

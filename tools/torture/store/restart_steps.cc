@@ -161,7 +161,7 @@ std::vector<OpenOutcome> open_listed_logs(Node& node, sim::Random& random) {
     std::vector<LogWithOrigin> logs;
     for (const LogSummary& log : store.logs()) {
       if (!log.open)
-        logs.push_back({{log.name, options_of(log.name)}, {.defaults = SettingsDefaults::kBroker}});
+        logs.push_back({{log.name, options_of(log.name)}, origin_of_broker(options_of(log.name))});
     }
     outcomes = open_logs_as(store, logs);
   } else if (together) {

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "oncelog/log_settings.h"
+
 #include "tools/torture/store/store_world.h"
 
 namespace oncelog::torture::store_level {
@@ -190,6 +192,11 @@ bool change_table(Node& node, Client& client, sim::Random& random);
 /// REQUIRES: the client has no transaction.
 void check_table(Node& node, const Client& client);
 void delete_consumed_input(Node& node, std::size_t log, sim::Random& random);
+
+/// It names every setting, so that they stay in force if the library opens the log next.
+inline SettingsOrigin origin_of_broker(const LogOptions& options) {
+  return {.named = stored_config(options), .defaults = SettingsDefaults::kBroker};
+}
 
 // lost_directory_step.cc
 /// Changes only a copy of the disk. REQUIRES: the store is not running.

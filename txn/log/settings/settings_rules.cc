@@ -203,11 +203,12 @@ LogSettings as_seen_by_library(LogSettings stored) {
 LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
   if (user == SettingsUser::kBroker) return settings.options;
   const SettingValues& named = settings.origin.named;
-  LogOptions allowed = settings.options;
-  if (!named.contains("retention.ms")) allowed.retention_ms = -1;
-  if (!named.contains("retention.bytes")) allowed.retention_bytes = -1;
-  if (!named.contains("cleanup.policy")) allowed.cleanup_compact = false;
-  return keeping_records_of(settings.options, allowed);
+  LogOptions options = settings.options;
+  if (!named.contains("retention.ms")) options.retention_ms = -1;
+  if (!named.contains("retention.bytes")) options.retention_bytes = -1;
+  if (options.cleanup_compact && !named.contains("cleanup.policy"))
+    options.min_compaction_lag_ms = options.max_compaction_lag_ms = kUnlimited;
+  return options;
 }
 
 std::int64_t roll_time_ms(const LogOptions& options, SettingsUser user) {

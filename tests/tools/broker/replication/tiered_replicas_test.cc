@@ -111,7 +111,9 @@ TEST_F(TieredReplicas, ACleanElectionDoesNotWaitForTheBucket) {
 TEST_F(TieredReplicas, SnapshotsContinueAfterTheBucketsEndAndKeepItsRetention) {
   configure("retention.bytes", "300");
   fill({"a"});
-  stop_behind_the_bucket({.epoch = 1, .batches = 3, .settings = {{"retention.bytes", "-1"}}});
+  stop_behind_the_bucket({.epoch = 1,
+                          .batches = 3,
+                          .settings = {{"retention.bytes", "-1"}, {"retention.ms", "604800000"}}});
 
   start({1, 2, 3});
   fill({"b"});

@@ -1,5 +1,5 @@
 // Compares the two tables, with symbolic links resolved.
-#include "txn/datadir/mount_points.h"
+#include "storage/io/mount_points.h"
 
 #include <algorithm>
 #include <cstdio>
