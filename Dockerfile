@@ -9,7 +9,7 @@ RUN apt-get update \
  && apt-get install --yes --no-install-recommends /tmp/oncelog_*.deb libcurl4t64 ca-certificates \
  && rm -rf /tmp/oncelog_*.deb /var/lib/apt/lists/* \
  && useradd --uid 10001 --user-group --home-dir /var/lib/oncelog oncelog \
- && install -d -o oncelog -g oncelog /var/lib/oncelog
+ && install -d -m 750 -o oncelog -g oncelog /var/lib/oncelog
 USER 10001:10001
 VOLUME /var/lib/oncelog
 EXPOSE 9092

@@ -52,12 +52,19 @@ bool is_renamed_directory_of(const std::string& directory, const TopicPartition&
          marked_directory_name(name, parsed->state, parsed->unique_id) == directory;
 }
 
-bool has_directory_of(std::span<const DirEntry> entries, const TopicPartition& name) {
-  const std::string live = to_string(name);
-  return std::ranges::count(entries, live, &DirEntry::name) > 0 ||
-         std::ranges::any_of(entries, [&name](const DirEntry& entry) {
-           return is_renamed_directory_of(entry.name, name);
-         });
+void erase_logs_with_directory(std::span<const DirEntry> entries,
+                               std::vector<TopicPartition>& names) {
+  std::set<TopicPartition> present;
+  std::vector<std::string> truncated;
+  for (const DirEntry& entry : entries) {
+    if (const auto parsed = parse_directory_name(entry.name)) present.insert(parsed->partition);
+    if (entry.name.size() == kFileNameBytesMax) truncated.push_back(entry.name);
+  }
+  std::erase_if(names, [&](const TopicPartition& name) {
+    return present.contains(name) || std::ranges::any_of(truncated, [&](const std::string& one) {
+             return is_renamed_directory_of(one, name);
+           });
+  });
 }
 
 Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
@@ -68,7 +75,7 @@ Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
   std::vector<TopicPartition> names = CheckpointEntries{points, marks, starts}.logs_with_records();
   if (names.empty()) return names;
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(data_dir));
-  std::erase_if(names, [&](const TopicPartition& name) { return has_directory_of(entries, name); });
+  erase_logs_with_directory(entries, names);
   return names;
 }
 

@@ -31,8 +31,9 @@ struct CheckpointEntries {
 
 /// Whether `directory` is the name that a deletion or a move has given to the log's directory.
 bool is_renamed_directory_of(const std::string& directory, const TopicPartition& name);
-/// Whether the listing of a data directory has the log's directory, under any of its names.
-bool has_directory_of(std::span<const DirEntry> entries, const TopicPartition& name);
+/// Erases the logs whose directory is in the listing of a data directory, under any of its names.
+void erase_logs_with_directory(std::span<const DirEntry> entries,
+                               std::vector<TopicPartition>& names);
 
 Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
                                                       const std::string& data_dir);

@@ -121,6 +121,7 @@ Result<bench::FetchPlan> plan_fetches(const FetchArguments& arguments, const Log
   plan.request.verify_crc = arguments.checks_crc();
   plan.request.file_ranges_only = arguments.file_ranges;
   plan.renews_buffer = arguments.as_broker;
+  if (!arguments.as_broker) plan.request.range_check = RangeCheck::kNever;
   if (arguments.file_ranges && arguments.verify_crc) plan.request.range_check = RangeCheck::kAlways;
   if (arguments.cold) {
     ONCELOG_TRY_ASSIGN(plan.evicted, bench::evict_partition(log.directory()));

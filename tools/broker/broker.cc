@@ -45,7 +45,7 @@ void choose_defaults(BrokerOptions& options) {
   if (options.cluster && !options.commit) options.commit = CommitStrategy::kSharedJournal;
   if (options.metadata_dir.empty())
     options.metadata_dir = find_metadata_dir(options.io->files(), options.data_dirs);
-  // Kafka cannot replay a journal, so it could not take over after a crash.
+  // Kafka cannot replay a journal, so its segments must have every acknowledged record.
   if (!options.commit) {
     options.commit =
         options.metadata_dir.empty() ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;

@@ -12,8 +12,9 @@ namespace oncelog::c {
 namespace {
 
 Result<CopyOptions> import_copy_flags(std::uint32_t flags) {
-  ONCELOG_TRY(check_flags(flags, ONCELOG_COPY_HARD_LINKS));
-  return CopyOptions{.hard_links = flags != 0};
+  ONCELOG_TRY(check_flags(flags, ONCELOG_COPY_HARD_LINKS | ONCELOG_COPY_ALLOW_INCONSISTENT));
+  return CopyOptions{.hard_links = (flags & ONCELOG_COPY_HARD_LINKS) != 0,
+                     .allows_inconsistent = (flags & ONCELOG_COPY_ALLOW_INCONSISTENT) != 0};
 }
 
 /// Returns the copy's corruption, so that a caller without a visitor does not miss it.

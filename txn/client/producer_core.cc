@@ -202,7 +202,7 @@ Status ProducerCore::send_added(Partition& partition) {
 }
 
 void ProducerCore::count_unsent() {
-  unsent_.set_count(accumulator_.record_count() + sender_.submitted_records());
+  unsent_.set_count(accumulator_.record_count(), sender_.submitted_records());
 }
 
 Status ProducerCore::send_to(std::string_view topic, const RecordInput& record,
@@ -496,7 +496,11 @@ Status ProducerCore::abort() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
-  if (input_ != nullptr) input_->seal();  // no polls while the abort fails
+  if (input_ != nullptr) {
+    input_->seal();  // no polls while the abort fails
+  } else {
+    sent_inputs_.add_earlier_consumers();
+  }
   sent_inputs_.end(false);
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   const std::vector<PendingBatch> discarded = discard_batches(aborted);

@@ -20,12 +20,21 @@ Error aborted_input_error(const std::string& group, const TopicPartition& partit
 
 void SentInput::on_sent(CommitWatchers::Writer producer, const GroupOffset& offset) {
   const MutexLock lock(mutex_);
+  partitions_.insert(offset.partition);
   const GroupProgress::Reading reading = progress_->reading_of(offset.partition);
   // Markers and aborted records after the last returned record are not input.
   const Offset end = std::min(offset.offset, reading.returned_end);
   if (end <= reading.start || offset.offset > reading.next) return;
   Offset& known = sent_[producer][offset.partition];
   known = std::max(known, end);
+}
+
+void SentInput::on_all_sent(CommitWatchers::Writer producer) {
+  const MutexLock lock(mutex_);
+  for (const TopicPartition& partition : partitions_) {
+    const GroupProgress::Reading reading = progress_->reading_of(partition);
+    if (reading.returned_end > reading.start) sent_[producer][partition] = reading.returned_end;
+  }
 }
 
 void SentInput::on_ended(CommitWatchers::Writer producer, bool is_committed) {
@@ -89,7 +98,16 @@ void SentInputs::add(CommitWatchers& watchers, const std::string& group,
   }
 }
 
+void SentInputs::add_earlier_consumers() {
+  if (!inputs_.empty()) return;
+  inputs_ = earlier_;
+  for (const std::weak_ptr<SentInput>& weak : inputs_) {
+    if (const std::shared_ptr<SentInput> input = weak.lock()) input->on_all_sent(producer_);
+  }
+}
+
 void SentInputs::end(bool is_committed) {
+  if (!inputs_.empty()) earlier_ = inputs_;
   for (const std::weak_ptr<SentInput>& weak : std::exchange(inputs_, {})) {
     if (const std::shared_ptr<SentInput> input = weak.lock())
       input->on_ended(producer_, is_committed);

@@ -13,15 +13,20 @@ UnsentRecords::UnsentRecords(const ProducerSession& session) : session_(session)
 
 /// The closing thread cannot flush, because another one may be using the producer.
 Status UnsentRecords::on_closing() {
-  reported_ = count_.load(std::memory_order_relaxed);
+  const std::size_t buffered = buffered_.load(std::memory_order_relaxed);
+  const std::size_t submitted = submitted_.load(std::memory_order_relaxed);
+  reported_ = buffered + submitted;
   if (reported_ == 0) return {};
-  Error error = describe(reported_, make_error(ErrorCode::kNotOpen, "the store was closed"));
+  std::string cause = "the store was closed";
+  if (submitted > 0)
+    cause += ", and " + std::to_string(submitted) + " earlier ones are submitted but unconfirmed";
+  Error error = describe(buffered, make_error(ErrorCode::kNotOpen, cause));
   session_.store().events().emit(StoreEvent::Kind::kWarning, {}, error.message);
   return session_.is_transactional() ? Status() : Status(std::move(error));
 }
 
 void UnsentRecords::on_destroyed(const std::vector<PendingBatch>& batches) {
-  set_count(0);
+  set_count(0, 0);
   std::size_t records = 0;
   const Error* cause = nullptr;
   for (const PendingBatch& batch : batches) {

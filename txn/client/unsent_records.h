@@ -19,8 +19,12 @@ class UnsentRecords final : public StoreClients::Client {
   /// Borrows `session`.
   explicit UnsentRecords(const ProducerSession& session);
 
-  /// The records whose `send` has returned, and whose outcome no call has reported.
-  void set_count(std::size_t records) { count_.store(records, std::memory_order_relaxed); }
+  /// The records whose `send` has returned, and whose outcome no call has reported. A close still
+  /// completes those that are `submitted` to their logs.
+  void set_count(std::size_t buffered, std::size_t submitted) {
+    buffered_.store(buffered, std::memory_order_relaxed);
+    submitted_.store(submitted, std::memory_order_relaxed);
+  }
   Status on_closing() override;
   /// `batches` are all that the producer had left, with their outcomes.
   void on_destroyed(const std::vector<PendingBatch>& batches);
@@ -29,7 +33,8 @@ class UnsentRecords final : public StoreClients::Client {
   Error describe(std::size_t records, Error cause) const;
 
   const ProducerSession& session_;
-  std::atomic<std::size_t> count_{0};
+  std::atomic<std::size_t> buffered_{0};
+  std::atomic<std::size_t> submitted_{0};
   std::atomic<std::size_t> reported_{0};
   std::optional<StoreClients::Registration> registration_;
 };

@@ -48,6 +48,9 @@ struct StartupOptions {
 Result<std::shared_ptr<Store>> start_store(const StoreOptions& options,
                                            const StartupOptions& startup);
 
+/// The logs that have had records and have lost their directories, sorted.
+std::vector<TopicPartition> lost_logs_of(const Store& store);
+
 /// Loads the directories and small files of all logs into the page cache, with few device requests.
 /// `Store::open_logs` does that itself; call this before reading those files in another way. It
 /// blocks, takes no lock, changes nothing and ignores errors.

@@ -89,7 +89,7 @@ void Truncation::plan_restart() {
 Status Truncation::plan(FileSystem& files) {
   if (result_) return {};
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(request_.directory));
-  table_start_ = TableMarks::among(entries).accepted_start;
+  has_table_ = TableMarks::among(entries).has_table();
   if (!restarts()) ONCELOG_TRY(plan_rewind(files));
   if (restarts()) plan_restart();
   const Sidecar& before = request_.state;

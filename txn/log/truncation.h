@@ -70,7 +70,7 @@ class Truncation {
   /// Only reads. Once it has succeeded it does nothing, because the files may have changed.
   Status plan(FileSystem& files);
   /// Whether a table uses the log. Call `mark_for_table` then, before any record is removed.
-  bool has_table() const { return table_start_.has_value(); }
+  bool has_table() const { return has_table_; }
   Status mark_for_table(FileSystem& files) const;
   /// Whether the new sidecar needs `aborts_update`.
   bool has_unsaved_aborts() const { return !restarts() && !request_.unsaved_aborts.empty(); }
@@ -109,8 +109,8 @@ class Truncation {
   std::optional<Offset> entry_for(Offset log_start) const;
 
   Request request_;
-  std::optional<Offset> table_start_;  // see table_marks.h
-  std::optional<Sidecar> result_;      // this and the next six are set by `plan`
+  bool has_table_ = false;         // see table_marks.h
+  std::optional<Sidecar> result_;  // this and the next six are set by `plan`
   SegmentIndexes indexes_;
   std::vector<Offset> removed_segments_;  // descending
   std::vector<Offset> removed_snapshots_;

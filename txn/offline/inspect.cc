@@ -11,6 +11,7 @@
 #include "recovery/inspect/stable_read.h"
 #include "recovery/plan/sidecar_match.h"
 #include "txn/log/settings/settings_file.h"
+#include "txn/log/settings/settings_rules.h"
 #include "txn/log/state/recovery_options.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
@@ -67,7 +68,9 @@ Result<OfflineLog> load_offline(const PartitionView& view, const PartitionDirect
 
 Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory) {
-  return load_settings(files, directory);
+  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, read_log_settings(files, directory));
+  if (!stored) return std::optional<LogOptions>();
+  return std::optional(without_unnamed_retention(*stored));
 }
 
 PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded)

@@ -21,6 +21,7 @@
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
+#include "txn/offline/consistency_check.h"
 #include "txn/store/interrupted_parts.h"
 
 namespace oncelog {
@@ -166,6 +167,8 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
                       "it has, delete this file")
         .at(unfinished_copy_path(listing.data_dir));
   }
+  ConsistencyCheck consistency(files, listing);
+  if (!options.allows_inconsistent) ONCELOG_TRY(consistency.before_copy());
   DataDirectoryCopy result;
   ONCELOG_TRY_ASSIGN(
       result.missing,
@@ -178,6 +181,7 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   CopyOptions cached = options;
   cached.source_files = &source_files;
   Status copied = copy_listed_partitions(io, listing, destination, cached, result);
+  if (copied.ok() && !options.allows_inconsistent) copied = consistency.after_copy(files, result);
   if (copied.ok()) copied = destination.finish(result.missing);
   // With a catalog, the store has other data directories, which can hold a transaction's records.
   if (copied.ok() && result.missing.empty() &&
@@ -199,6 +203,8 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const CopyOptions& options) {
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
+  if (!io.files().stat(destination + '/' + std::string(kLockFile)).ok())
+    ONCELOG_TRY(check_mounted(io, destination));
   return copy_one_partition(io, path, destination, options);
 }
 

@@ -6,6 +6,7 @@
 #include "oncelog/inspect.h"
 #include "oncelog/transaction_log.h"
 
+#include "recovery/inspect/journal_cache.h"
 #include "storage/internal/own_files.h"
 #include "txn/datadir/recovery_guard.h"
 
@@ -32,7 +33,8 @@ bool is_listed_in(const TransactionLogContents& stored, FileSystem& files,
 }  // namespace
 
 bool are_transactions_listed(FileSystem& files, const std::vector<std::string>& data_dirs) {
-  const Result<TransactionLogContents> stored = read_transaction_log(files, data_dirs);
+  JournalCache cached(files);  // so that the partitions share one reading of the checkpoints
+  const Result<TransactionLogContents> stored = read_transaction_log(cached, data_dirs);
   if (!stored.ok() || !stored->errors.empty()) return false;
   // Only a `Producer` that defers its syncs has such epochs, and a prepared transaction has none.
   if (std::ranges::all_of(stored->entries, [](const TransactionLogEntry& entry) {
@@ -43,7 +45,7 @@ bool are_transactions_listed(FileSystem& files, const std::vector<std::string>& 
     const Result<PartitionListing> listing = list_partitions(files, data_dir);
     return listing.ok() && listing->unreadable.empty() &&
            std::ranges::all_of(listing->partitions, [&](const std::string& directory) {
-             return is_listed_in(*stored, files, directory);
+             return is_listed_in(*stored, cached, directory);
            });
   });
 }

@@ -63,17 +63,25 @@ Status check_no_lost_journal(FileSystem& files, DataDir& data_dir) {
   return unaccepted_loss_error(to_string(losses.front()), data_dir.path(), data_dir.path());
 }
 
+Status keep_logs_without_directory(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,
+                                   std::vector<TopicPartition>& names) {
+  for (const std::unique_ptr<DataDir>& data_dir : all) {
+    if (names.empty() || data_dir->has_failed()) continue;
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(data_dir->path()));
+    erase_logs_with_directory(entries, names);
+  }
+  return {};
+}
+
 Status check_directory_not_lost(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,
                                 const TopicPartition& name) {
   const auto listing = std::ranges::find_if(all, [&name](const std::unique_ptr<DataDir>& one) {
     return !one->has_failed() && one->shows_records(name);
   });
   if (listing == all.end()) return {};
-  for (const std::unique_ptr<DataDir>& data_dir : all) {
-    if (data_dir->has_failed()) continue;
-    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(data_dir->path()));
-    if (has_directory_of(entries, name)) return {};
-  }
+  std::vector<TopicPartition> names{name};
+  ONCELOG_TRY(keep_logs_without_directory(files, all, names));
+  if (names.empty()) return {};
   const std::string& data_dir = (*listing)->path();
   return unaccepted_loss_error(
       "the offset checkpoints show that the partition has had records, but its directory is "

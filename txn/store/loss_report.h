@@ -28,6 +28,9 @@ Result<CommittedLosses> record_committed_losses(FileSystem& files, RecoveryPlan&
                                                 const LogOptions& options);
 /// kDamaged until the loss is accepted. Does no I/O unless the startup found one.
 Status check_no_lost_journal(FileSystem& files, DataDir& data_dir);
+/// Erases the logs that have a directory, even one that a deletion or a move has renamed.
+Status keep_logs_without_directory(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,
+                                   std::vector<TopicPartition>& names);
 /// For a log that does not exist: kDamaged if it has had records, and was neither deleted nor
 /// moved. Does no I/O unless a checkpoint shows records.
 Status check_directory_not_lost(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,

@@ -63,6 +63,10 @@ Result<std::shared_ptr<Store>> start_store(const StoreOptions& options,
   return std::make_shared<Store>(std::move(core));
 }
 
+std::vector<TopicPartition> lost_logs_of(const Store& store) {
+  return StoreCore::of(store)->lost_logs();
+}
+
 Result<std::shared_ptr<Log>> Store::open_log(const TopicPartition& name, IfMissing if_missing) {
   return core_->open_log({name}, if_missing);
 }

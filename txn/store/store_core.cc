@@ -27,6 +27,7 @@
 #include "txn/store/directory_retirement.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_move.h"
+#include "txn/store/loss_report.h"
 #include "txn/store/metrics_text.h"
 #include "txn/store/store_backup.h"
 #include "txn/tiering/startup_comparison.h"
@@ -340,11 +341,13 @@ std::vector<TopicPartition> StoreCore::lost_logs() const {
   std::set<TopicPartition> lost;
   for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
     for (const TopicPartition& name : data_dir->logs_with_records()) {
-      if (!registry_.describe(name).may_exist() && !directories_.check_not_lost(name).ok())
-        lost.insert(name);
+      if (!data_dir->has_failed() && !registry_.describe(name).may_exist()) lost.insert(name);
     }
   }
-  return {lost.begin(), lost.end()};
+  std::vector<TopicPartition> names(lost.begin(), lost.end());
+  // After an error, opening each of them reports it.
+  static_cast<void>(keep_logs_without_directory(io_->files(), directories_.data_dirs(), names));
+  return names;
 }
 
 std::vector<TopicPartition> StoreCore::closed_and_lost_logs() const {

@@ -45,8 +45,9 @@ Status create() {
   ONCELOG_TRY_ASSIGN(const auto store,
                      Store::open({.data_dirs = {"embedded"}, .listener = listener}));
   ONCELOG_CHECK(is_not_found(store->open_log(orders(), IfMissing::kFail)));
-  ONCELOG_TRY_ASSIGN(const auto log,
-                     store->open_log_with(orders(), {.config = {{"retention.ms", "77"}}}));
+  ONCELOG_TRY_ASSIGN(
+      const auto log,
+      store->open_log_with(orders(), {.config = {{"retention.ms", "77000000000000"}}}));
   ONCELOG_CHECK(store->open_logs_with({}).empty());
   ONCELOG_TRY(append(*log));
   ONCELOG_TRY(store->close());
@@ -108,7 +109,7 @@ Status use_read_only_store(Log& writer) {
   ONCELOG_TRY_ASSIGN(const LogState state, log->state());
   ONCELOG_CHECK(state.log_end == 2);
   ONCELOG_TRY_ASSIGN(const LogOptions options, log->options());
-  ONCELOG_CHECK(options.retention_ms == 77);
+  ONCELOG_CHECK(options.retention_ms == 77'000'000'000'000);
   return {};
 }
 
@@ -116,13 +117,13 @@ Status run() {
   ONCELOG_TRY(create());
   ONCELOG_TRY_ASSIGN(const auto io, make_system_io());
   ONCELOG_TRY_ASSIGN(const auto on_disk, read_stored_options(io->files(), "embedded/orders-0"));
-  ONCELOG_CHECK(on_disk.value_or(LogOptions()).retention_ms == 77);
+  ONCELOG_CHECK(on_disk.value_or(LogOptions()).retention_ms == 77'000'000'000'000);
   ONCELOG_TRY_ASSIGN(const auto store,
                      Store::open({.data_dirs = {"embedded"}, .must_exist = true}));
   ONCELOG_TRY_ASSIGN(const LogOptions stored, store->stored_options(orders()));
-  ONCELOG_CHECK(stored_config(stored).at("retention.ms") == "77");
+  ONCELOG_CHECK(stored_config(stored).at("retention.ms") == "77000000000000");
   ONCELOG_TRY_ASSIGN(const auto log, store->open_log(orders()));
-  ONCELOG_CHECK(log->options().retention_ms == 77);
+  ONCELOG_CHECK(log->options().retention_ms == 77'000'000'000'000);
   ONCELOG_TRY(use_internal_topics(store));
   ONCELOG_TRY(use_long_polls(store, *log));
   ONCELOG_TRY(use_read_only_store(*log));

@@ -253,6 +253,53 @@ TEST(TopicStartup, CompletesCreationsThatOlderCodeLeftUnfinished) {
   EXPECT_EQ(options_in_force(sim, "t").producer_expiration_ms, 7);
 }
 
+/// A program's store, in which these logs have a record and the last one has lost its directory.
+std::shared_ptr<SimDisk> disk_with_lost_log(const std::vector<TopicPartition>& names) {
+  auto disk = std::make_shared<SimDisk>();
+  oncelog::testing::SimMachine machine(disk);
+  EXPECT_OK(machine.start({"/data"}));
+  for (const TopicPartition& name : names) {
+    RecordBatchBuilder builder;
+    builder.add({.value = "v"});
+    EXPECT_OK(machine.store().open_log(name).value()->append(std::move(builder).finish()));
+  }
+  EXPECT_OK(machine.store().close());
+  machine.rename("/data/" + to_string(names.back()), "/lost");
+  return disk;
+}
+
+TEST(TopicStartup, KeepsALostHighestPartitionOffline) {
+  SimBroker sim({}, disk_with_lost_log({{"t", 0}, {"t", 1}}));
+  EXPECT_EQ(partition_states(sim, "t"), "+-");
+  sim.restart();
+  EXPECT_EQ(partition_states(sim, "t"), "+-");
+}
+
+TEST(TopicStartup, DoesNotAcceptALossByCreatingTheTopic) {
+  SimBroker sim({}, disk_with_lost_log({{"t", 0}}));
+  SimClient client(sim);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    create_topic(client, "t");
+    EXPECT_EQ(partition_states(sim, "t"), "");
+  }
+}
+
+TEST(TopicStartup, ShieldsAProgramsCompactedTopicFromTheBrokersRetention) {
+  const auto disk = std::make_shared<SimDisk>();
+  {
+    oncelog::testing::SimMachine machine(disk);
+    ASSERT_OK(machine.start({"/data"}));
+    ASSERT_OK(machine.store().open_log_with({"t", 0}, {.config = {{"cleanup.policy", "compact"}}}));
+    ASSERT_OK(machine.store().close());
+  }
+  SimBroker sim(
+      [](BrokerOptions& options) {
+        options.topic_defaults = {{"retention.ms", "1"}};
+      },
+      disk);
+  EXPECT_EQ(options_in_force(sim, "t").retention_ms, -1) << "also if its policy is removed";
+}
+
 TEST(TopicStartup, CountsThePartitionsOfAMissingDataDirectory) {
   const auto disk = std::make_shared<SimDisk>();
   oncelog::testing::SimMachine machine(disk);

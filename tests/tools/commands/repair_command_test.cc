@@ -172,6 +172,7 @@ TEST_F(RecoverLoss, ARemovedPartitionIsReportedUntilItIsForgotten) {
   std::filesystem::remove_all(at("data/a-0"));
   const std::string step = "oncelog recover " + at("data") + " --accept-loss";
   EXPECT_NE(recover("data").errors.find(step), std::string::npos);
+  EXPECT_EQ(run_program("verify " + at("data")).exit_code, 1);
   EXPECT_EQ(recover("data --accept-loss --dry-run").exit_code, 0);
   EXPECT_EQ(recover("data/b-0 --accept-loss").exit_code, 0);
   const ProgramRun incomplete = back_up();
@@ -221,6 +222,13 @@ TEST_F(RecoverLoss, ProduceRefusesALossUntilItIsAccepted) {
   EXPECT_EQ(recover("data --accept-loss").exit_code, 0);
   EXPECT_EQ(produce("data/a-0").out, "300 records at offsets 0 to 299\n");
   EXPECT_EQ(produce("data/b-0").out, "300 records at offsets 300 to 599\n");
+}
+
+TEST_F(RecoverLoss, ProduceCreatesNoPartitionThatKafkaWouldSetAside) {
+  std::filesystem::create_directory(at("data/__cluster_metadata-0"));
+
+  EXPECT_NE(produce("data/c-0").errors.find("Kafka would discard"), std::string::npos);
+  EXPECT_EQ(produce("data/a-0").exit_code, 0);
 }
 
 TEST_F(RecoverLoss, CheckpointFailsUntilARecordedLossIsAcknowledged) {

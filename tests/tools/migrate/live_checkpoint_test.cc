@@ -12,8 +12,8 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/tools/migrate/source_fixture.h"
-#include "tools/cli/checkpoint/consistency_check.h"
 #include "tools/common/system_files.h"
+#include "txn/offline/consistency_check.h"
 
 namespace oncelog::tools {
 namespace {
@@ -43,8 +43,9 @@ class LiveCheckpoint : public SourceFixture {
     ConsistencyCheck check(io->files(), listing);
     EXPECT_OK(check.before_copy());
     action();
-    const DataDirectoryCopy copy = back_up_data_directory(*io, at("data"), at("copy")).value();
-    return check.after_copy(io->files(), at("copy"), copy);
+    const DataDirectoryCopy copy =
+        back_up_data_directory(*io, at("data"), at("copy"), {.allows_inconsistent = true}).value();
+    return check.after_copy(io->files(), copy);
   }
 
   Backend backend_;
@@ -61,6 +62,8 @@ TEST_F(LiveCheckpoint, RefusesGroupOffsetsBeforeItCreatesAnything) {
 
   expect_failure("checkpoint @data @copy", 2, "Store::back_up");
 
+  EXPECT_ERROR(ErrorCode::kPolicyViolation,
+               back_up_data_directory(*system_io().value(), at("data"), at("copy")));
   EXPECT_FALSE(std::filesystem::exists(at("copy")));
 }
 
@@ -87,8 +90,6 @@ TEST_F(LiveCheckpoint, RefusesTransactionsWhoseCoordinatorIsElsewhere) {
 
 TEST_F(LiveCheckpoint, RefusesAFirstOffsetThatIsCommittedDuringTheCopy) {
   EXPECT_ERROR(ErrorCode::kPolicyViolation, copy_around([&] { commit_offset(); }));
-
-  expect_failure("verify @copy", 1, "is unfinished");
 }
 
 TEST_F(LiveCheckpoint, RefusesAStoreThatStartsAndStopsDuringTheCopy) {

@@ -122,6 +122,13 @@ TEST_F(ExistingTargetTopic, GetsOnlyARetentionThatIsLongerThanTheDefault) {
   EXPECT_EQ(topic_.protection(0), (Properties{{"retention.ms", "101"}}));
 }
 
+TEST_F(ExistingTargetTopic, DoesNotCompactByADefaultWhatTheSourceKeeps) {
+  topic_.config.effective["cleanup.policy"] = "compact";
+  const Properties of_source{{"cleanup.policy", "delete"}, {"retention.ms", "-1"}};
+
+  EXPECT_EQ(final_overrides(of_source), of_source);
+}
+
 TEST_F(ExistingTargetTopic, KeepsItsOwnRetention) {
   topic_.config.overrides = defaults_;
 

@@ -356,6 +356,21 @@ TEST_F(SentPositions, DoNotConcernAConsumerThatWasRewoundBeforeTheirProducerEnds
   EXPECT_EQ(poll(*consumer_), "b");
 }
 
+TEST_F(SentPositions, CoverAnAbortThatPrecedesThemInALaterTransaction) {
+  send_next();
+  ASSERT_OK(producer_->commit());
+  ASSERT_OK(producer_->begin());
+  ASSERT_OK(producer_->abort());
+  ASSERT_EQ(poll(*consumer_), "b") << "that transaction had no input";
+
+  ASSERT_OK(producer_->begin());
+  ASSERT_OK(producer_->abort());
+
+  EXPECT_TRUE(is_refused(*consumer_));
+  ASSERT_OK(consumer_->rewind());
+  EXPECT_EQ(poll(*consumer_), "b");
+}
+
 TEST_F(SentPositions, EndAWaitWhenTheyAreAborted) {
   ASSERT_EQ(poll(*consumer_), "a");
   ASSERT_EQ(poll(*consumer_), "b");

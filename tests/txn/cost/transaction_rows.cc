@@ -276,9 +276,32 @@ constexpr std::array kCoordinatorCalls{
               ASSERT_OK(w.machine().start({"/a", "/b"}));
               ASSERT_OK(w.store().open_log({"t", 0}));
               EXPECT_EQ(w.machine().paths_with(".transactions/").size(), 2U);
+              ASSERT_OK(w.open_backend().coordinator->close());
+            }},
+    CostRow{"CloseAfterACrash",
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              ASSERT_OK(w.open_backend().coordinator->init_producer({"p", 60'000}));
+              ASSERT_OK(w.machine().start({"/a", "/b"}));
               static_cast<void>(w.store().open_logs(nullptr));
-              ASSERT_OK(w.open_backend().close());
+              w.restart_count();
+              ASSERT_OK(w.store().close());
               EXPECT_TRUE(w.machine().paths_with(".transactions/").empty());
+            }},
+    CostRow{"RefuseAndDeleteALostLog",
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              const std::string directory = w.store().find_log({"t", 0}).value()->directory();
+              ASSERT_OK(w.store().close());
+              w.machine().rename(directory, "/lost");
+              ASSERT_OK(w.machine().start({"/a", "/b"}));
+              w.restart_count();
+              EXPECT_ERROR(ErrorCode::kDamaged, w.store().open_log({"t", 0}));
+              ASSERT_OK(w.store().delete_log({"t", 0}));
             }},
     CostRow{"StoreAndForgetGroup",
             {1, 1, 1, 1},

@@ -111,7 +111,7 @@ TEST_F(ReplayContent, KeepsDifferentBatchesAndRecordsTheEntriesAsLost) {
   machine_.lose_power();
   machine_.start();
 
-  EXPECT_EQ(numbers_in(machine_.log()), Numbers{7});
+  EXPECT_EQ(numbers_in(machine_.log(), Isolation::kLogEnd), Numbers{7});
   EXPECT_TRUE(machine_.has_path("t-0/oncelog-lost-0-2"));
   EXPECT_TRUE(machine_.has_path("-0.bin"));
 }
@@ -194,7 +194,7 @@ TEST_F(ReplayContent, DoesNotExtendASegmentThatCompactionHasShortened) {
   machine_.log_options().visibility = Visibility::kEmbedder;  // opens despite the recorded loss
   machine_.start();
 
-  EXPECT_EQ(numbers_in(machine_.log()), (Numbers{0, 2}));
+  EXPECT_EQ(numbers_in(machine_.log(), Isolation::kLogEnd), (Numbers{0, 2}));
 }
 
 TEST_F(ReplayContent, ReportsNoLossForADeletedLogThatBeganLikeItsSuccessor) {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/backend.h"
+#include "oncelog/inspect.h"
 #include "oncelog/log_settings.h"
 #include "oncelog/state_file.h"
 
@@ -81,6 +82,17 @@ TEST_F(NamedSettings, AreTheOnlyOnesThatRemoveRecords) {
   EXPECT_EQ(log->options().retention_bytes, 5);
   EXPECT_EQ(log->options().retention_ms, -1);
   EXPECT_EQ(stored().options.retention_ms, 99);
+}
+
+TEST_F(NamedSettings, IncludeNoLimitThatAProgramOnlyPassesBack) {
+  create_as_broker({.retention_ms = 99, .cleanup_compact = true, .min_compaction_lag_ms = 7});
+  restart();
+  EXPECT_EQ(read_stored_options(files(), "/data/t-0").value()->retention_ms, -1);
+
+  const auto log = machine_.store().open_log(kLog, machine_.store().stored_options(kLog).value());
+
+  EXPECT_EQ(log.value()->options().retention_ms, -1);
+  EXPECT_EQ(stored().options.min_compaction_lag_ms, 7);
 }
 
 TEST_F(NamedSettings, AreStoredAfterTheValues) {

@@ -15,6 +15,7 @@
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -127,6 +128,24 @@ Result<std::string> read_cleaner_checkpoints(FileSystem& files,
   return all;
 }
 
+/// The directories alone would hide the loss of an adopted topic's highest partitions.
+void count_lost_partitions(const Store& store, StartupPlan& plan) {
+  for (const TopicPartition& name : lost_logs_of(store)) {
+    const auto topic = plan.current.topics.find(name.topic);
+    if (topic != plan.current.topics.end()) {
+      TopicEntry& entry = topic->second;
+      if (entry.adopted) entry.partitions = std::max(entry.partitions, name.partition + 1);
+    } else if (std::ranges::count(plan.current.deleted, name.topic, &DeletedTopic::name) > 0) {
+      plan.to_forget.push_back(name);
+    } else {
+      log_event(Level::kWarn, "partitions_missing", name.topic,
+                text("no directory for partition {}, which had records; restore it, or run "
+                     "`oncelog recover --accept-loss`",
+                     name.partition));
+    }
+  }
+}
+
 void log_notes(const std::vector<CatalogNote>& notes) {
   for (const CatalogNote& note : notes)
     log_event(Level::kWarn, note.event, note.about, note.message);
@@ -170,6 +189,7 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
                   {},
                   std::move(catalog.groups),
                   std::move(catalog.kafka_groups)};
+  count_lost_partitions(store, plan);
   ONCELOG_TRY_ASSIGN(const std::string cleaned,
                      read_cleaner_checkpoints(files, directories.online));
 

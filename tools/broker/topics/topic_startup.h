@@ -14,9 +14,10 @@
 namespace oncelog::tools::broker {
 
 struct StartupPlan {
-  TopicCopies stored;   ///< the topics file as it is
-  TopicFile current;    ///< the topics that exist
-  TopicEntries to_add;  ///< topics to create or extend
+  TopicCopies stored;                     ///< the topics file as it is
+  TopicFile current;                      ///< the topics that exist
+  TopicEntries to_add;                    ///< topics to create or extend
+  std::vector<TopicPartition> to_forget;  ///< of deleted topics, but still in the checkpoints
 };
 
 /// Logs its warnings and modifies nothing. Errors:

@@ -15,6 +15,7 @@
 #include "tools/broker/topics/topic_settings.h"
 #include "tools/broker/topics/topic_startup.h"
 #include "tools/common/text.h"
+#include "txn/internal/startup.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -81,6 +82,7 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
                 return std::ranges::count(plan.stored.current_in, data_dir) > 0 &&
                        options_.io->files().sync_directory(data_dir).ok();
               });
+  static_cast<void>(store_->delete_logs(plan.to_forget));  // or else the next start does
   clean_up(names_in(file_.creating));
   std::vector<OpenOutcome> logs = open_logs();
   for (const OpenOutcome& opened : logs) {
@@ -255,6 +257,11 @@ Result<TopicEntry> TopicStorage::plan_addition(const std::string& name,
                          : TopicEntry{.config = wanted.config, .id = random_topic_id()};
   if (entry.revisions.empty()) revise_now(options_, entry);
   const std::int32_t begin = std::exchange(entry.partitions, wanted.partitions);
+  // Undoing a failed creation would delete a lost log, and so accept its loss.
+  for (const TopicPartition& lost : lost_logs_of(*store_)) {
+    if (lost.topic == name && lost.partition >= begin)
+      ONCELOG_TRY(store_->open_log(lost, IfMissing::kFail).status());
+  }
   const std::vector<LogSummary> foreign = logs_between(name, begin, entry.partitions);
   if (foreign.empty()) return entry;
   return make_error(

@@ -12,7 +12,6 @@
 #include "oncelog/partition_files.h"
 #include "oncelog/recorded_loss.h"
 
-#include "tools/cli/checkpoint/consistency_check.h"
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/links.h"
@@ -121,7 +120,8 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
                                           SourceLosses& losses) {
   ONCELOG_TRY(print_source_notes(io.files(), listing));
   const std::shared_ptr<FileSystem> source_files = with_journal_cache(io.files());
-  const CopyOptions options{arguments.hard_links, source_files.get()};
+  const CopyOptions options{arguments.hard_links, source_files.get(),
+                            arguments.allows_inconsistent};
   const std::string destination = absolute_path(arguments.destination);
   ONCELOG_TRY(require_outside_data_dir(destination, listing.data_dir));
   ONCELOG_TRY(
@@ -129,8 +129,6 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
                               "start the broker, which copies a missing replica from its leader, "
                               "or add a replica with kafka-reassign-partitions.sh"));
   const Progress progress(text("copying {}", arguments.directory));
-  ConsistencyCheck consistency(*source_files, listing);
-  if (!arguments.allows_inconsistent) ONCELOG_TRY(consistency.before_copy());
   for (const std::string& path : listing.partitions) {
     const bool is_damaged = report_source_loss(*source_files, path);
     if (report_recorded_losses(io.files(), path) || is_damaged)
@@ -152,8 +150,6 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   ONCELOG_TRY_ASSIGN(
       DataDirectoryCopy copy,
       back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
-  if (!arguments.allows_inconsistent)
-    ONCELOG_TRY(consistency.after_copy(io.files(), destination, copy));
   if (report_security_fault(io.files(), listing.data_dir)) losses.in_metadata = true;
   // The copy has the broker's identity, so it can take the original's place.
   if (is_member_directory(io.files(), listing.data_dir))

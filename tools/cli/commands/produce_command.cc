@@ -90,6 +90,20 @@ Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& opt
   return writer;
 }
 
+/// Kafka sets a partition aside unless its metadata log lists it.
+Status refuse_stray_partition(FileSystem& files, const PartitionPlace& place,
+                              const TopicCatalog& catalog) {
+  const auto topic = catalog.topics.find(place.name.topic);
+  const std::string path = text("{}/{}", place.root, to_string(place.name));
+  if ((topic != catalog.topics.end() && place.name.partition < topic->second.partitions) ||
+      files.stat(path).ok() || !files.stat(place.root + "/__cluster_metadata-0").ok())
+    return {};
+  return make_error(ErrorCode::kPolicyViolation,
+                    "the data directory has Kafka's metadata log, and Kafka would discard a "
+                    "partition that it did not create; create it with Kafka, or use --force")
+      .at(path);
+}
+
 /// Returns whether the topic is known to be compacted, and warns if it lacks this partition.
 /// Refuses settings for one partition of a broker's topic.
 Result<bool> check_produced_topic(const ProduceArguments& options) {
@@ -98,7 +112,9 @@ Result<bool> check_produced_topic(const ProduceArguments& options) {
   const auto place = partition_place(directory);
   if (!io.ok() || !place.ok()) return false;  // edit_log reports these errors
   auto catalog = read_topic_catalog((*io)->files(), place->root);
-  if (!catalog.ok() || !catalog->topics.contains(place->name.topic)) return false;
+  if (!catalog.ok()) return false;
+  if (!options.force) ONCELOG_TRY(refuse_stray_partition((*io)->files(), *place, *catalog));
+  if (!catalog->topics.contains(place->name.topic)) return false;
   ONCELOG_TRY(reconcile_settings((*io)->files(), *catalog, place->name.topic));
   const TopicEntry& topic = catalog->topics.at(place->name.topic);
   if (!topic.adopted && place->name.partition >= topic.partitions) {

@@ -16,6 +16,8 @@
 #include "oncelog/recorded_loss.h"
 #include "oncelog/verify.h"
 
+#include "recovery/inspect/missing_logs.h"
+#include "storage/internal/own_files.h"
 #include "tools/common/commands.h"
 #include "tools/common/document.h"
 #include "tools/common/json.h"
@@ -131,17 +133,36 @@ class Verification {
     }
   }
 
+  void report_absent_partitions(FileSystem& files, const std::string& data_dir) {
+    const std::vector<TopicPartition> absent = find_absent_partitions(files, data_dir);
+    if (absent.empty()) return;
+    // With a catalog, the log may be in another data directory.
+    const bool is_whole_store = !files.stat(text("{}/{}", data_dir, kCatalogFile)).ok();
+    const Result<std::vector<TopicPartition>> lost = find_missing_logs(files, data_dir);
+    for (const TopicPartition& name : absent) {
+      const std::string path = text("{}/{}", data_dir, to_string(name));
+      absent_.push(path);
+      if (is_whole_store && lost.ok() && std::ranges::binary_search(*lost, name)) {
+        ++totals_.errors;
+        raise(fail(
+            make_error(ErrorCode::kDamaged, text("has a checkpoint entry but no directory; restore "
+                                                 "it, or run `oncelog recover {} --accept-loss`",
+                                                 as_shell_argument(data_dir)))
+                .at(path)));
+        continue;
+      }
+      ++totals_.notes;
+      if (!options_.json)
+        print_line(
+            "note: {}: has a checkpoint entry but no directory; it was deleted, moved or lost",
+            path);
+    }
+  }
+
   void verify_data_dir(FileSystem& files, const PartitionListing& listing) {
     totals_.notes += std::ssize(listing.skipped) - std::ssize(listing.journal_guards);
     raise(report_skipped(listing, options_.json ? &skipped_ : nullptr));
-    for (const TopicPartition& name : find_absent_partitions(files, listing.data_dir)) {
-      ++totals_.notes;
-      absent_.push(text("{}/{}", listing.data_dir, to_string(name)));
-      if (!options_.json)
-        print_line(
-            "note: {}/{}: has a checkpoint entry but no directory; it was deleted, moved or lost",
-            listing.data_dir, to_string(name));
-    }
+    report_absent_partitions(files, listing.data_dir);
     verify_security_file(files, listing.data_dir);
     const Result<std::vector<RecordedLoss>> losses = list_recorded_losses(files, listing.data_dir);
     if (!losses.ok()) return raise(fail(losses.error()));

@@ -128,6 +128,7 @@ class Attempt {
     ONCELOG_TRY_ASSIGN(admin_, Client::open(RD_KAFKA_PRODUCER, options_.connection, {}));
     ONCELOG_TRY_ASSIGN(plan_, describe_target(*admin_, source_, options_));
     ONCELOG_TRY(clients_.connect(batch_bytes_for(plan_), window_bytes_max, findings_));
+    ONCELOG_TRY(wait_until_settled(clients_, plan_));
     for (PlannedTopic& topic : plan_.topics)
       topic.add_missing_retention(plan_.limits.topic_defaults);
     return {};

@@ -65,19 +65,6 @@ void check_progress_fits(const PlannedTopic& topic, const ClusterLimits& limits,
       text("group \"{}\" cannot store the progress: {}", options.id, obstacle));
 }
 
-/// Requests of an interrupted run are not fenced, and may still be appended or replicated.
-Result<TargetReader::Range> settled_range(const TargetReader& reader, const TopicPartition& name,
-                                          TargetReader::Range range) {
-  constexpr int kPausesMax = 10;
-  for (int pauses = 0; pauses < kPausesMax; ++pauses) {
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-    const Offset end = range.end;
-    ONCELOG_TRY_ASSIGN(range, reader.range_of(name));
-    if (range.end == end) break;
-  }
-  return range;
-}
-
 /// Empty if an earlier run's progress applies to this run.
 std::string conflict_with_progress(const PlannedPartition& partition) {
   const PartitionProgress& progress = partition.progress;
@@ -95,7 +82,7 @@ Status check_partition(const TargetReader& reader, PlannedPartition& partition) 
     return make_error(ErrorCode::kAlreadyExists, std::move(conflict));
   const TopicPartition& name = partition.log->name;
   PartitionProgress& progress = partition.progress;
-  ONCELOG_TRY_ASSIGN(auto range, reader.range_of(name));
+  ONCELOG_TRY_ASSIGN(const auto range, reader.range_of(name));
   if (range.end < progress.target_end) {
     // A new leader's high watermark can lag for a moment.
     return make_error(ErrorCode::kBusy,
@@ -104,9 +91,6 @@ Status check_partition(const TargetReader& reader, PlannedPartition& partition) 
   }
   if (progress.phase != Phase::kCopying) return {};
   if (!progress.transactional && partition.has_stored_progress) {
-    if (range.end > progress.target_end) {
-      ONCELOG_TRY_ASSIGN(range, settled_range(reader, name, range));
-    }
     return catch_up(reader, *partition.log, range.end, progress);
   }
   ONCELOG_TRY(reader.read(name, {std::max(range.begin, progress.target_end), range.end},
@@ -164,6 +148,29 @@ Status check_limits(PlannedTopic& topic, const ClusterLimits& limits, const Targ
     findings.note_once(text("{} is compressed with {} at level {}, so that its largest records fit",
                             topic.source->name, to_string(choice.compression.codec),
                             choice.compression.level));
+  }
+  return {};
+}
+
+Status wait_until_settled(const TargetClients& clients, const TargetPlan& plan) {
+  constexpr int kPausesMax = 10;
+  std::vector<std::pair<const PlannedPartition*, Offset>> moving;
+  for (const PlannedTopic& topic : plan.topics) {
+    for (const PlannedPartition& partition : topic.partitions) {
+      const PartitionProgress& progress = partition.progress;
+      if (partition.has_stored_progress && progress.phase == Phase::kCopying &&
+          !progress.transactional && partition.log->name.partition < topic.existing_partitions)
+        moving.emplace_back(&partition, progress.target_end);
+    }
+  }
+  for (int pauses = 0; pauses < kPausesMax; ++pauses) {
+    for (const auto& [partition, end] : std::exchange(moving, {})) {
+      ONCELOG_TRY_ASSIGN(const auto range,
+                         clients.reader_of(*partition).range_of(partition->log->name));
+      if (range.end > end) moving.emplace_back(partition, range.end);
+    }
+    if (moving.empty()) break;
+    std::this_thread::sleep_for(std::chrono::seconds(1));
   }
   return {};
 }

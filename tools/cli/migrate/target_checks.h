@@ -11,6 +11,9 @@ namespace oncelog::tools::migrate {
 /// Refuses a topic that would reject, change or delete records. Sets its compression.
 Status check_limits(PlannedTopic& topic, const ClusterLimits& limits, const TargetOptions& options,
                     TimestampMs now, Findings& findings);
+/// The requests of an interrupted run without transactions are not fenced, and may still be
+/// appended or replicated. Waits for all partitions together.
+Status wait_until_settled(const TargetClients& clients, const TargetPlan& plan);
 /// Refuses an existing topic unless it holds exactly what its progress says. Without transactions,
 /// the progress is first advanced over the source's next records.
 Status check_contents(const TargetClients& clients, PlannedTopic& topic, Findings& findings);

@@ -43,15 +43,25 @@ NewTopic PlannedTopic::creation(const TargetOptions& options) const {
 }
 
 void PlannedTopic::add_missing_retention(const Properties& defaults) {
-  if (existing_partitions == 0 || !has_phase(Phase::kCopying) ||
-      !has_cleanup_policy(config.effective, "delete"))
-    return;
+  if (existing_partitions == 0 || !has_phase(Phase::kCopying)) return;
   const Properties suspended = settings_to_restore();
-  for (const std::string name : {"retention.bytes", "retention.ms"}) {
+  // Null if the topic has a value of its own, or the source has none.
+  const auto followed_defaults = [&](const std::string& name) -> const Properties* {
     const bool is_suspended = suspended.contains(name);
     const bool is_own = !value_of(is_suspended ? suspended : config.overrides, name).empty();
-    if (is_own || !source->config.contains(name)) continue;
-    const std::int64_t limit = integer_of(is_suspended ? defaults : config.effective, name, 0);
+    if (is_own || !source->config.contains(name)) return nullptr;
+    return is_suspended ? &defaults : &config.effective;
+  };
+  const std::string policy = "cleanup.policy";
+  const Properties* followed = followed_defaults(policy);
+  if (followed != nullptr && has_cleanup_policy(*followed, "compact") &&
+      !has_cleanup_policy(source->config, "compact"))
+    config.effective[policy] = missing_retention[policy] = source->config.at(policy);
+  if (!has_cleanup_policy(config.effective, "delete")) return;
+  for (const std::string name : {"retention.bytes", "retention.ms"}) {
+    followed = followed_defaults(name);
+    if (followed == nullptr) continue;
+    const std::int64_t limit = integer_of(*followed, name, 0);
     const std::int64_t wanted =
         has_cleanup_policy(source->config, "delete") ? integer_of(source->config, name, -1) : -1;
     if (limit >= 0 && (wanted < 0 || wanted > limit))

@@ -44,8 +44,9 @@ struct PlannedTopic {
 
   bool has_phase(Phase phase) const;
   NewTopic creation(const TargetOptions& options) const;
-  /// Sets `missing_retention` to the source's limits that exceed the cluster's `defaults`, where an
-  /// existing topic follows those. Call it once the progress is final.
+  /// Sets `missing_retention` to the source's settings that keep more than the cluster's
+  /// `defaults`, where an existing topic follows those.
+  /// Call it once the progress is final.
   void add_missing_retention(const Properties& defaults);
   /// The settings to suspend until the records have been compared, and `missing_retention`.
   Properties protection(TimestampMs now) const;

@@ -40,7 +40,7 @@ struct TopicEntry {
   /// of the broker, which no file in the data directory records.
   TopicConfig config = {};
   bool deleting = false;  ///< the topic is deleted, but its logs or group offsets may remain
-  /// False if oncelog's default retention may never have been intended for this topic.
+  /// False if the broker-wide retention may never have been intended for this topic.
   bool retention_known = true;
   TopicId id = {};  ///< kNoTopicId if unknown
   /// For a topic from Kafka's metadata log, its configuration there when the log was last read.

@@ -104,6 +104,17 @@ void remove_partition(Node& node, std::size_t log) {
   node.known.directories.joined = false;
 }
 
+/// What the operator does next, unless the partition has been restored.
+void accept_removal(Node& node, std::size_t log) {
+  const auto process = node.machine.operator_process();
+  for (const std::string& directory : node.known.directories.paths) {
+    const std::string path = partition_path(directory, log);
+    if (process->files().stat(path).ok()) continue;
+    node.succeeded("accept_recorded_losses",
+                   accept_recorded_losses(process->files(), path).status(), {ErrorCode::kNotFound});
+  }
+}
+
 void repair_directory(Node& node, const std::string& directory, sim::Random& random) {
   for (const std::string& path : files_under(node.machine.disk(), directory + "/t-")) {
     if (path.ends_with("index") && random.percent(30))
@@ -282,7 +293,8 @@ void restore_backup(Node& node, sim::Random& random) {
   const std::size_t log = backup.restorable[random.below(backup.restorable.size())];
   if (node.swarm.is_tiered(log)) return;
   NameModel& name = node.known.names[log];
-  if (random.percent(60)) {
+  const bool is_removed = !random.percent(60);
+  if (!is_removed) {
     node.release(log);
     name.may_be_absent = true;
     if (!node.succeeded("Store::delete_log", node.store().delete_log(name_of_log(log)),
@@ -295,7 +307,11 @@ void restore_backup(Node& node, sim::Random& random) {
     remove_partition(node, log);
   }
   name = {backup.logs.at(log).candidates, true};
-  if (copy_back(node, log, backup, random)) name.may_be_absent = false;
+  if (copy_back(node, log, backup, random)) {
+    name.may_be_absent = false;
+  } else if (is_removed) {
+    accept_removal(node, log);
+  }
 }
 
 void work_offline(Node& node, sim::Random& random) {
@@ -308,7 +324,9 @@ void work_offline(Node& node, sim::Random& random) {
   } else if (choice < 4) {
     repair_directory(node, pick_directory(node, random), random);
   } else {
-    remove_partition(node, random.below(node.swarm.logs));
+    const std::size_t log = random.below(node.swarm.logs);
+    remove_partition(node, log);
+    accept_removal(node, log);
   }
   node.machine.disk().kill(0);
 }

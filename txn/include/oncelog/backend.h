@@ -44,9 +44,9 @@ struct Backend {
   /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.
   /// A new partition gets the settings of its topic's other partitions.
   ///
-  /// The default retention could delete the records of a log that has no stored settings, as in a
-  /// directory that Kafka wrote. Such a log stays closed unless its topic is listed. It then gets
-  /// retention.ms=-1 and a kWarning event, unless the topic names another value.
+  /// A log of a topic that is neither listed nor internal stays closed if it is corrupt or has lost
+  /// records. So does one without stored settings, as Kafka writes it, because it may be compacted
+  /// or a replica. Records are deleted only by a retention or compaction that was set explicitly.
   ///
   /// Aborts the undecided transactions that a `Producer` left behind, unless they are prepared. If
   /// a marker cannot be written, it reports a kWarning event and retries in the background.
@@ -55,15 +55,15 @@ struct Backend {
   /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects
   ///   replication.
   /// - Those of Store::open, OffsetStore::open and TransactionCoordinator::open.
-  /// - Those of Store::open_log_with, for the first log that fails. To continue without that log,
-  ///   open the components separately.
+  /// - kDamaged: a listed topic is corrupt or has lost records (see recorded_loss.h), or the stored
+  ///   settings of any log are corrupt.
+  /// - The others of Store::open_log_with, for the first log that fails. To continue without that
+  ///   log, open the components separately.
   static Result<Backend> open(const StoreOptions& store_options,
                               const std::vector<TopicOptions>& topics = {},
                               const BackendOptions& options = {});
-  /// Calls `open` with the `application_preset` of a data directory. Records are deleted only by
-  /// the retention or compaction that their topic names. A listed topic that follows the library's
-  /// defaults and names no retention.ms gets -1. Without a `listener`, warnings and errors are
-  /// printed to standard error. Errors: those of `open`.
+  /// Calls `open` with the `application_preset` of a data directory. Without a `listener`, warnings
+  /// and errors are printed to standard error. Errors: those of `open`.
   static Result<Backend> open_at(const std::string& path,
                                  const std::vector<TopicOptions>& topics = {},
                                  std::function<void(const StoreEvent&)> listener = nullptr);

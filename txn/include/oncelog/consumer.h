@@ -111,7 +111,8 @@ class Consumer {
   /// - kInvalidTxnState: Producer::send_offsets got offsets of records that this consumer returned,
   ///   and the transaction was aborted, has failed or has lost its producer. It lasts until
   ///   `rewind`, a `seek` in the partition that `Error::path` names, or a commit of those offsets.
-  ///   The records of the last poll remain valid.
+  ///   An abort before `send_offsets` counts too, once the producer has sent this consumer's
+  ///   offsets in an earlier transaction. The records of the last poll remain valid.
   /// - Those of Log::fetch, Log::when and `read_records`. If other partitions have records, the
   ///   error is deferred to the next call.
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms = 0);

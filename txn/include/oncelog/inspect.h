@@ -58,8 +58,11 @@ struct RecordReadOptions {
   Isolation isolation = Isolation::kReadCommitted;
 };
 
-/// The default options, changed by the settings stored in a partition directory. Returns nothing if
-/// it has none, as when Kafka or release 0.1 wrote it. Errors: kDamaged, kIo.
+/// The default options, changed by the settings stored in a partition directory. A retention that
+/// nobody has named is unlimited. Returns nothing if the directory has no settings, as when Kafka
+/// or release 0.1 wrote it. Unlike `Store::stored_options`, the result
+/// includes a broker-wide retention or compaction, which the library does not apply.
+/// Errors: kDamaged, kIo.
 Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory);
 

@@ -47,14 +47,18 @@ struct CopyOptions {
   bool hard_links = false;
   /// Read the source through this file system, such as one from oncelog/journal_view.h.
   FileSystem* source_files = nullptr;
+  /// Copy a data directory that is in use although it has transactions or group offsets. A job that
+  /// runs on the copy can then duplicate or lose records.
+  bool allows_inconsistent = false;
 };
 
-/// Copies the partition at `path` into `data_dir`, which is created if missing. The copy is
-/// independent of the source, uses reflinks where possible, and includes the batches that are only
-/// in the source's journal. Every batch is checked and the derived files are written; then the copy
-/// appears atomically, and is durable on return. It may lack segments that retention deletes
-/// meanwhile. `data_dir` keeps its clean-shutdown marker unless the copy is corrupt. The copy gives
-/// its group and others no permission that the source lacks, and its owner can write it. Blocks.
+/// Copies the partition at `path` into `data_dir`, which is created if missing, with mode 0770 less
+/// the umask. The copy is independent of the source, uses reflinks where possible, and includes the
+/// batches that are only in the source's journal. Every batch is checked and the derived files are
+/// written; then the copy appears atomically, and is durable on return. It may lack segments that
+/// retention deletes meanwhile. `data_dir` keeps its clean-shutdown marker unless the copy is
+/// corrupt. The copy gives its group and others no permission that the source lacks, and its owner
+/// can write it. Blocks.
 /// Errors:
 /// - those of `find_partition` (oncelog/partition_directory.h).
 /// - kInvalidArgument: the source is not named <topic>-<partition>, or is the obsolete copy of a
@@ -74,14 +78,21 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const CopyOptions& options);
 
 /// Copies every partition of the data directory `path`, and its identity, topic configuration,
-/// producer ids and Kafka metadata log. Partitions are consistent with each other only if the
-/// source is not in use. The result names each partition that could not be copied, and each that
+/// producer ids and Kafka metadata log. Each partition is copied at another moment. The result
+/// names each partition that could not be copied, and each that
 /// has no directory although the source's checkpoints or `expected` list it. The library does not
 /// interpret oncelog.topics or the metadata log; `oncelog checkpoint` passes their partitions as
-/// `expected`. After an error or a crash, `data_dir` is incomplete and has the file
+/// `expected`. Each partition that the copy lacks counts as lost there; see recorded_loss.h.
+///
+/// A new `data_dir` has mode 0770 less the umask. A broker's ACLs and users, in oncelog.security,
+/// are copied with mode 0600. After an error or a crash, `data_dir` is incomplete and has the file
 /// `oncelog.restore`. Blocks. Errors:
 /// - those of `list_partitions`.
-/// - kDamaged: the source has that file.
+/// - kDamaged: the source has `oncelog.restore`.
+/// - kPolicyViolation: the source is in use, and has transactions or group offsets. Call
+///   `Store::back_up` in its program.
+/// - kNotFound: `data_dir` is below a mount point that /etc/fstab lists and that is not mounted.
+///   Nothing is created.
 /// - kAlreadyExists: `data_dir` is not empty.
 /// - kLocked: `data_dir` is in use.
 /// - kIo, kDiskFull: a read or write failed.

@@ -50,9 +50,8 @@ struct ProducerOptions {
   /// kNotCoordinator are not retried.
   std::function<Result<Backend>(const Error& why)> reopen = nullptr;
   /// Inside a transaction, a batch without callbacks is written but not synced when it is sent.
-  /// `flush` and `commit` sync all partitions concurrently. After a power loss, open the logs and
-  /// the coordinator with oncelog before Kafka uses the directory; see
-  /// docs/reference/transactions.md.
+  /// `flush` and `commit` sync all partitions concurrently; see
+  /// docs/reference/transactions.md#crash-safety.
   bool defer_sync = true;
   /// transaction.two.phase.commit.enable: allows `prepare`. The producer's transactions never time
   /// out, so `transaction_timeout_ms` is ignored. Requires `transactional_id`.

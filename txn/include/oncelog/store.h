@@ -180,7 +180,7 @@ class Store : public std::enable_shared_from_this<Store> {
                                              const OpenLogOptions& options,
                                              IfMissing if_missing = IfMissing::kCreate);
   /// The options that `open_log(name)` would use: the defaults, changed by the log's stored
-  /// settings if it has any.
+  /// settings if it has any. A broker-wide retention or compaction is turned off in the result.
   ///
   /// Errors:
   /// - kDamaged: the stored settings are corrupt.
@@ -274,13 +274,18 @@ class Store : public std::enable_shared_from_this<Store> {
   /// Durably copies all logs, as of one instant, into the new or empty directory `data_dir`.
   /// Opening the copy is like recovering from a crash at that instant: it has every append that
   /// completed before the call, and transactions and group offsets agree. It is one data directory,
-  /// even if the store has several.
+  /// even if the store has several. A log that has lost its directory is lost in the copy too.
+  ///
+  /// A new `data_dir` has mode 0770 less the umask. A broker's ACLs and users, in oncelog.security,
+  /// are copied with mode 0600.
   ///
   /// Blocks only the caller. Retention and compaction skip a log until it has been copied.
   ///
   /// Errors, after which an unfinished copy remains, refuses to open and can be deleted:
   /// - kInvalidArgument: `data_dir` is inside a data directory, or the caller is a callback.
   /// - kAlreadyExists: `data_dir` is not empty. It is unchanged.
+  /// - kNotFound: `data_dir` is below a mount point that /etc/fstab lists and that is not mounted.
+  ///   Nothing is created.
   /// - kBusy: a log was truncated, reloaded, moved, deleted, closed or opened before it was copied.
   /// - kPolicyViolation: a log is tiered.
   /// - kDamaged: a log is corrupt.
@@ -363,11 +368,17 @@ class Store : public std::enable_shared_from_this<Store> {
   /// The I/O backend in use; see `Io::description`.
   std::string io_description() const;
   /// Closes all logs, writes the checkpoints and releases the directory locks. A directory gets the
-  /// clean-shutdown marker if all its logs are clean. Further calls wait for the first and succeed.
+  /// clean-shutdown marker if all its logs are clean. Kafka can then start on it, unless a crash
+  /// has left a log or a transaction to recover. Further calls wait for the first and succeed.
   ///
   /// Errors:
   /// - kInvalidArgument: the caller is a callback. The store remains open.
-  /// - kIo, kDiskFull: the first failure of a log or directory. The store is closed regardless.
+  /// - kIo, kDiskFull: the first failure of a log or directory. The store is closed regardless, as
+  ///   with the following errors.
+  /// - kNotOpen: a `Producer` without a transactional id or `reopen` still has unsent records,
+  ///   which are dropped. Flush or destroy it first.
+  /// - The error with which the destructor of a `Producer` without a transactional id has dropped
+  ///   records.
   Status close();
   /// As above, and writes `broker_epoch` to the markers in place of `StoreOptions::broker_epoch`,
   /// unless it is negative. The next `identity` returns it as `previous_broker_epoch`.

@@ -16,7 +16,7 @@ struct StoreEvent {
     kRecovered,        ///< a log was opened; the message is its recovery report
     kRolled,           ///< a log rolled to a new segment
     kCut,              ///< recovery truncated the tail of a log
-    kDamaged,          ///< corruption was found in a log
+    kDamaged,          ///< corruption or a loss of records was found
     kDiskFull,         ///< a log or data directory ran out of space
     kFailed,           ///< a log, or a background task of a log, failed with an I/O error
     kSpaceReturned,    ///< a data directory that was full accepts appends again
@@ -28,7 +28,8 @@ struct StoreEvent {
     kJournalFailed,
     kCompacted,  ///< compaction removed records; the message gives their number and offset range
     /// A transaction timed out, or a setting has no effect, was not stored, or shortens retention.
-    /// Also reported once if many busy logs use `CommitStrategy::kPerLog`.
+    /// Also reported if a producer drops unsent records, and once if many busy logs use
+    /// `CommitStrategy::kPerLog`.
     kWarning,
     kUploaded,      ///< segments were added to the bucket; the message gives their offsets and size
     kRemoteFailed,  ///< an upload or download failed, and is retried

@@ -36,7 +36,8 @@ class TableValue {
   operator std::string() const { return bytes_; }
   // NOLINTEND(google-explicit-constructor)
 
-  const std::string& str() const { return bytes_; }
+  const std::string& str() const& { return bytes_; }
+  const std::string& str() const&& = delete;  ///< keep the value in a variable first
   std::size_t size() const { return bytes_.size(); }
   bool empty() const { return bytes_.empty(); }
 

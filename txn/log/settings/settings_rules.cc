@@ -92,6 +92,16 @@ void name_changed_settings(const LogOptions& before, SettingsUser user, LogSetti
   }
 }
 
+/// `options_in_force` suspends a compaction by its lags. A caller that passes those back has not
+/// chosen them.
+void restore_suspended_lags(const LogSettings& current, SettingsUser user, LogOptions& given) {
+  if (given.min_compaction_lag_ms != kUnlimited ||
+      options_in_force(current, user).min_compaction_lag_ms != kUnlimited)
+    return;
+  given.min_compaction_lag_ms = current.options.min_compaction_lag_ms;
+  given.max_compaction_lag_ms = current.options.max_compaction_lag_ms;
+}
+
 /// A broker's default is not in force for the library, so a caller that passes the same value has
 /// chosen it.
 void name_limits_not_in_force(LogSettings& next) {
@@ -177,6 +187,7 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
     // revision, that copy would count as later than this call, and replace its value.
     is_news = !change.config->empty() && !history.empty() && history.back().writer != writer;
   } else {
+    restore_suspended_lags(current, user, next.options);
     name_changed_settings(current.options, user, next);
     if (user == SettingsUser::kLibrary) name_limits_not_in_force(next);
   }
@@ -200,13 +211,17 @@ LogSettings as_seen_by_library(LogSettings stored) {
   return stored;
 }
 
+LogOptions without_unnamed_retention(const LogSettings& settings) {
+  LogOptions options = settings.options;
+  if (!settings.origin.named.contains("retention.ms")) options.retention_ms = -1;
+  if (!settings.origin.named.contains("retention.bytes")) options.retention_bytes = -1;
+  return options;
+}
+
 LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
   if (user == SettingsUser::kBroker) return settings.options;
-  const SettingValues& named = settings.origin.named;
-  LogOptions options = settings.options;
-  if (!named.contains("retention.ms")) options.retention_ms = -1;
-  if (!named.contains("retention.bytes")) options.retention_bytes = -1;
-  if (options.cleanup_compact && !named.contains("cleanup.policy"))
+  LogOptions options = without_unnamed_retention(settings);
+  if (options.cleanup_compact && !settings.origin.named.contains("cleanup.policy"))
     options.min_compaction_lag_ms = options.max_compaction_lag_ms = kUnlimited;
   return options;
 }

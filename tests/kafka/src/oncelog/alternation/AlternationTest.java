@@ -92,6 +92,8 @@ class AlternationTest {
       box.run("cp", "-a", kafka.directory(), "before-switch-" + turn).ok();
       if (!kill) {
         box.oncelog("verify", "--deep", kafka.directory()).ok();
+      } else if (broker != kafka) {
+        box.oncelog("recover", kafka.directory()).ok();
       }
       boolean kafkaWasKilled = kill && broker == kafka;
       if (broker == kafka) {

@@ -29,7 +29,8 @@ class SmallTransactionTest extends KilledJob {
   void kafkaCompletesACommitThatHasNoOngoingRecord() throws Exception {
     Path store = storeWithUnfinishedCommit();
     List<Long> positions = records(store, OFFSETS).stream()
-        .map(record -> record.at("/valueFields/offset").asLong()).toList();
+        .map(record -> record.at("/valueFields/offset").asLong())
+        .filter(offset -> offset > 0).toList(); // the consumer also stores where it starts
     long commits = states(store).stream().filter("PrepareCommit"::equals).count();
     assertEquals(commits - 1, positions.size(), "a position for each commit but the input's");
     Kafka kafka = startKafkaOn(store);

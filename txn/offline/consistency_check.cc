@@ -1,5 +1,5 @@
 // Looks for transactions and group offsets only if the source is or was in use.
-#include "tools/cli/checkpoint/consistency_check.h"
+#include "txn/offline/consistency_check.h"
 
 #include <algorithm>
 #include <memory>
@@ -9,10 +9,10 @@
 
 #include "oncelog/inspect.h"
 
-#include "tools/common/metadata/restore_marker.h"
-#include "tools/common/text.h"
+#include "recovery/inspect/journal_cache.h"
+#include "txn/records/offset_records.h"
 
-namespace oncelog::tools {
+namespace oncelog {
 namespace {
 
 bool is_transactional_producer(const ProducerInfo& producer) {
@@ -24,25 +24,25 @@ bool is_transactional_producer(const ProducerInfo& producer) {
 /// read. The producers show transactions even if the coordinator is in another data directory.
 std::optional<std::string> find_dependency(FileSystem& files,
                                            const std::vector<std::string>& partitions) {
+  JournalCache cached(files);
   for (const std::string& path : partitions) {
-    const Result<PartitionInspector> log = PartitionInspector::open(files, path);
+    const Result<PartitionInspector> log = PartitionInspector::open(cached, path);
     if (!log.ok() || log->offsets().log_end == 0) continue;
     const TopicPartition name = log->directory().name.value_or(TopicPartition());
-    if (name.topic == "__consumer_offsets") return text("{} has group offsets", to_string(name));
+    if (name.topic == kOffsetsLogTopic) return to_string(name) + " has group offsets";
     const Result<LogState> state = log->state();
     if (state.ok() && std::ranges::any_of(state->producers, is_transactional_producer))
-      return text("{} has transactions", to_string(name));
+      return to_string(name) + " has transactions";
   }
   return std::nullopt;
 }
 
 Error inconsistency_error(std::string_view use, const std::string& dependency) {
-  return make_error(
-      ErrorCode::kPolicyViolation,
-      text("the data directory {} and {}, so a job that runs on the copy could duplicate or lose "
-           "records; stop the source, or call Store::back_up in its program, or accept this with "
-           "--allow-inconsistent",
-           use, dependency));
+  return make_error(ErrorCode::kPolicyViolation,
+                    "the data directory " + std::string(use) + " and " + dependency +
+                        ", so a job that runs on the copy could duplicate or lose records; stop "
+                        "the source, or call Store::back_up in its program, or accept this with "
+                        "--allow-inconsistent or CopyOptions::allows_inconsistent");
 }
 
 }  // namespace
@@ -67,8 +67,7 @@ Status ConsistencyCheck::before_copy() {
   return inconsistency_error("is in use", *dependency).at(source_.data_dir);
 }
 
-Status ConsistencyCheck::after_copy(FileSystem& files, const std::string& destination,
-                                    const DataDirectoryCopy& copy) const {
+Status ConsistencyCheck::after_copy(FileSystem& files, const DataDirectoryCopy& copy) const {
   if (copy.partitions.size() < 2) return {};
   const Result<FileStat> directory = source_files_.stat(source_.data_dir);
   if (!was_in_use_ && !may_be_in_use() && directory.ok() && directory->modified_ms == modified_ms_)
@@ -79,11 +78,7 @@ Status ConsistencyCheck::after_copy(FileSystem& files, const std::string& destin
     copied.push_back(partition.path);
   const std::optional<std::string> dependency = find_dependency(files, copied);
   if (!dependency) return {};
-  ONCELOG_TRY(files.open(restore_marker_path(destination), OpenMode::kCreate).status());
-  ONCELOG_TRY(files.sync_directory(destination));
-  Error error = inconsistency_error("was used during the copy", *dependency).at(source_.data_dir);
-  error.message += text(". Delete the copy {}, which does not open", destination);
-  return error;
+  return inconsistency_error("was used during the copy", *dependency).at(source_.data_dir);
 }
 
-}  // namespace oncelog::tools
+}  // namespace oncelog

@@ -13,7 +13,7 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/result.h"
 
-namespace oncelog::tools {
+namespace oncelog {
 
 /// Both calls fail with kPolicyViolation, and accept a single partition.
 class ConsistencyCheck {
@@ -23,10 +23,9 @@ class ConsistencyCheck {
       : source_files_(source_files), source_(source) {}
 
   Status before_copy();
-  /// For a source that started, or got its first transaction or offset, during the copy. A refused
-  /// copy is marked as unfinished, so that it does not open. REQUIRES: `before_copy` has succeeded.
-  Status after_copy(FileSystem& files, const std::string& destination,
-                    const DataDirectoryCopy& copy) const;
+  /// For a source that started, or got its first transaction or offset, during the copy.
+  /// REQUIRES: `before_copy` has succeeded.
+  Status after_copy(FileSystem& files, const DataDirectoryCopy& copy) const;
 
  private:
   bool may_be_in_use() const;
@@ -37,4 +36,4 @@ class ConsistencyCheck {
   std::int64_t modified_ms_ = 0;  // of the data directory, which every start and stop changes
 };
 
-}  // namespace oncelog::tools
+}  // namespace oncelog
