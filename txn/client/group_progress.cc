@@ -84,6 +84,15 @@ Result<GroupProgress::Offsets> GroupProgress::load() const {
   return stored_offsets(*offsets_, group_);
 }
 
+std::vector<TopicPartition> GroupProgress::partition_names() {
+  const MutexLock lock(mutex_);
+  std::vector<TopicPartition> names;
+  names.reserve(by_name_.size());
+  for (const auto& entry : by_name_)
+    names.push_back(entry.first);
+  return names;
+}
+
 GroupProgress::Reading GroupProgress::reading_of(const TopicPartition& name) {
   const MutexLock lock(mutex_);
   const auto found = by_name_.find(name);

@@ -66,6 +66,7 @@ class GroupProgress {
   void set_input(std::weak_ptr<SentInput> input) { watcher_.input = std::move(input); }
   /// Reads the group's offsets, without adopting them.
   Result<Offsets> load() const;
+  std::vector<TopicPartition> partition_names() ONCELOG_EXCLUDES(mutex_);
   /// All offsets are -1 if the consumer does not have the partition.
   Reading reading_of(const TopicPartition& name) ONCELOG_EXCLUDES(mutex_);
   /// Returns the group's offsets. Call `set_start` for each new partition next. This and `reload`

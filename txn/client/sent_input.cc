@@ -20,7 +20,6 @@ Error aborted_input_error(const std::string& group, const TopicPartition& partit
 
 void SentInput::on_sent(CommitWatchers::Writer producer, const GroupOffset& offset) {
   const MutexLock lock(mutex_);
-  partitions_.insert(offset.partition);
   const GroupProgress::Reading reading = progress_->reading_of(offset.partition);
   // Markers and aborted records after the last returned record are not input.
   const Offset end = std::min(offset.offset, reading.returned_end);
@@ -31,7 +30,7 @@ void SentInput::on_sent(CommitWatchers::Writer producer, const GroupOffset& offs
 
 void SentInput::on_all_sent(CommitWatchers::Writer producer) {
   const MutexLock lock(mutex_);
-  for (const TopicPartition& partition : partitions_) {
+  for (const TopicPartition& partition : progress_->partition_names()) {
     const GroupProgress::Reading reading = progress_->reading_of(partition);
     if (reading.returned_end > reading.start) sent_[producer][partition] = reading.returned_end;
   }
@@ -107,7 +106,8 @@ void SentInputs::add_earlier_consumers() {
 }
 
 void SentInputs::end(bool is_committed) {
-  if (!inputs_.empty()) earlier_ = inputs_;
+  std::erase_if(earlier_, [](const std::weak_ptr<SentInput>& weak) { return weak.expired(); });
+  earlier_.insert(inputs_.begin(), inputs_.end());
   for (const std::weak_ptr<SentInput>& weak : std::exchange(inputs_, {})) {
     if (const std::shared_ptr<SentInput> input = weak.lock())
       input->on_ended(producer_, is_committed);

@@ -31,7 +31,7 @@ class SentInput {
 
   /// Ignores an offset that does not follow records which this consumer has returned.
   void on_sent(CommitWatchers::Writer producer, const GroupOffset& offset) ONCELOG_EXCLUDES(mutex_);
-  /// As `on_sent` with the consumer's positions, in the partitions for which that was ever called.
+  /// As `on_sent` with all the consumer's positions.
   void on_all_sent(CommitWatchers::Writer producer) ONCELOG_EXCLUDES(mutex_);
   void on_ended(CommitWatchers::Writer producer, bool is_committed) ONCELOG_EXCLUDES(mutex_);
   /// The consumer has sought or rewound in the partition.
@@ -54,7 +54,6 @@ class SentInput {
   mutable Mutex mutex_;
   /// The ends of the input in each producer's transaction. No element is empty.
   std::map<CommitWatchers::Writer, Ends> sent_ ONCELOG_GUARDED_BY(mutex_);
-  std::set<TopicPartition> partitions_ ONCELOG_GUARDED_BY(mutex_);  // of all sent offsets
 };
 
 /// The producer's side: the consumers that its open transaction concerns. THREADS  one at a time.
@@ -65,7 +64,7 @@ class SentInputs {
   void add(CommitWatchers& watchers, const std::string& group,
            const std::vector<GroupOffset>& offsets);
   /// For an abort, which can precede `send_offsets`. If the transaction has no offsets, it counts
-  /// as having those of the consumers that the last one with offsets had.
+  /// as having those of every consumer that an earlier one had.
   void add_earlier_consumers();
   /// Also call it if the transaction has failed, or its outcome is unknown.
   void end(bool is_committed);

@@ -70,7 +70,7 @@ Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, read_log_settings(files, directory));
   if (!stored) return std::optional<LogOptions>();
-  return std::optional(without_unnamed_retention(*stored));
+  return std::optional(options_in_force(*stored, SettingsUser::kLibrary));
 }
 
 PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded)

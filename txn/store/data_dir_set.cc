@@ -440,20 +440,20 @@ Status DataDirSet::write_checkpoints() {
 }
 
 /// Whether an earlier run may have left a transaction that Kafka would never end.
-bool DataDirSet::may_have_interrupted_transactions(bool has_state_logs) const {
+bool DataDirSet::may_have_interrupted_transactions(const KnownTransactions& known) const {
   const auto is_member = [this](const std::unique_ptr<DataDir>& data_dir) {
     return io_.files().stat(data_dir->path() + '/' + std::string(kMemberFile)).ok();
   };
   // A cluster's coordinators end the transactions of its replicas.
   if (!was_interrupted() || options_.verify_identity || std::ranges::any_of(data_dirs_, is_member))
     return false;
-  return !has_state_logs ||
+  return !known.has_state_logs ||
          std::ranges::count(summaries(), DataDirSummary::State::kFailed, &DataDirSummary::state) >
              0 ||
-         !are_transactions_listed(io_.files(), paths_of(data_dirs_));
+         !are_transactions_listed(io_.files(), paths_of(data_dirs_), known.settled);
 }
 
-Status DataDirSet::close(UncleanDirectories unclean, bool has_state_logs,
+Status DataDirSet::close(UncleanDirectories unclean, const KnownTransactions& known,
                          std::int64_t broker_epoch) {
   if (!options_.maintenance) catalog_.propagate();
   const std::set<const DataDir*> unrecovered = unclean.all;
@@ -469,7 +469,7 @@ Status DataDirSet::close(UncleanDirectories unclean, bool has_state_logs,
   stop_background_work();
   // Reading the transactions is worthwhile only if a guard can be removed.
   const bool keeps_found_guards =
-      unrecovered.size() == started_.size() || may_have_interrupted_transactions(has_state_logs);
+      unrecovered.size() == started_.size() || may_have_interrupted_transactions(known);
   for (DataDir* const data_dir : started_) {
     const bool has_journal = data_dir->replayed_journal().exists();
     const bool is_clean = !unclean.all.contains(data_dir) && !has_journal;

@@ -35,6 +35,12 @@
 
 namespace oncelog {
 
+/// What a store knows when it has closed its logs.
+struct KnownTransactions {
+  bool has_state_logs = true;             ///< __transaction_state has lost no partition
+  std::set<TopicPartition> settled = {};  ///< the logs without an open transaction
+};
+
 class DataDirSet {
  public:
   /// Borrows all arguments.
@@ -80,9 +86,9 @@ class DataDirSet {
   Status write_checkpoints();
 
   /// Writes the checkpoints, marks all directories but `unclean` as cleanly shut down, and unlocks.
-  /// `has_state_logs` is false if __transaction_state has lost a partition.
   /// REQUIRES: all logs are closed.
-  Status close(UncleanDirectories unclean, bool has_state_logs, std::int64_t broker_epoch);
+  Status close(UncleanDirectories unclean, const KnownTransactions& known,
+               std::int64_t broker_epoch);
   /// Stops syncing replayed segments, so that an unclean shutdown need not wait for all of them.
   void abandon_replays();
   /// Unlocks without writing checkpoints. REQUIRES: all logs are closed or abandoned.
@@ -103,7 +109,7 @@ class DataDirSet {
   std::map<std::string, std::size_t> count_logs_in_omitted() const;
   Status isolate_failure(DataDir& data_dir, Status status);
   void report_failure(const std::string& path, const Error& error) const;
-  bool may_have_interrupted_transactions(bool has_state_logs) const;
+  bool may_have_interrupted_transactions(const KnownTransactions& known) const;
   void stop_background_work();
   Status unlock();
 

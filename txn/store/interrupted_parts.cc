@@ -8,6 +8,7 @@
 
 #include "recovery/inspect/journal_cache.h"
 #include "storage/internal/own_files.h"
+#include "storage/segment/file_names.h"
 #include "txn/datadir/recovery_guard.h"
 
 namespace oncelog {
@@ -32,7 +33,8 @@ bool is_listed_in(const TransactionLogContents& stored, FileSystem& files,
 
 }  // namespace
 
-bool are_transactions_listed(FileSystem& files, const std::vector<std::string>& data_dirs) {
+bool are_transactions_listed(FileSystem& files, const std::vector<std::string>& data_dirs,
+                             const std::set<TopicPartition>& settled) {
   JournalCache cached(files);  // so that the partitions share one reading of the checkpoints
   const Result<TransactionLogContents> stored = read_transaction_log(cached, data_dirs);
   if (!stored.ok() || !stored->errors.empty()) return false;
@@ -45,7 +47,8 @@ bool are_transactions_listed(FileSystem& files, const std::vector<std::string>& 
     const Result<PartitionListing> listing = list_partitions(files, data_dir);
     return listing.ok() && listing->unreadable.empty() &&
            std::ranges::all_of(listing->partitions, [&](const std::string& directory) {
-             return is_listed_in(*stored, cached, directory);
+             const auto name = parse_partition_name(directory.substr(directory.rfind('/') + 1));
+             return (name && settled.contains(*name)) || is_listed_in(*stored, cached, directory);
            });
   });
 }

@@ -96,6 +96,18 @@ StoreOptions without_cleanup_in_maintenance(StoreOptions options) {
   return options;
 }
 
+KnownTransactions known_transactions(const std::vector<TopicPartition>& lost,
+                                     const LogRegistry& registry) {
+  KnownTransactions known{std::ranges::count(lost, kTransactionLogTopic, &TopicPartition::topic) ==
+                          0};
+  for (const std::shared_ptr<LogCore>& log : registry.cores()) {
+    const OffsetSnapshot offsets = log->view().offsets();
+    if (log->closed_clean() && offsets.last_stable >= offsets.written_end)
+      known.settled.insert(log->name());
+  }
+  return known;
+}
+
 Status read_gauges(Shard& control, const std::vector<std::shared_ptr<LogCore>>& logs,
                    std::vector<LogGauges>& out) {
   std::vector<std::optional<LogGauges>> gauges(logs.size());
@@ -605,10 +617,10 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   static_cast<void>(
       delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
   const auto close_directories = [&] {
-    const bool has_lost_state =
-        was_interrupted() &&
-        std::ranges::count(lost_logs(), kTransactionLogTopic, &TopicPartition::topic) > 0;
-    return directories_.close(registry_.unclean_directories(), !has_lost_state, broker_epoch);
+    return directories_.close(
+        registry_.unclean_directories(),
+        was_interrupted() ? known_transactions(lost_logs(), registry_) : KnownTransactions(),
+        broker_epoch);
   };
   Status logs_closed;
   try {

@@ -275,6 +275,22 @@ TEST(TopicStartup, KeepsALostHighestPartitionOffline) {
   EXPECT_EQ(partition_states(sim, "t"), "+-");
 }
 
+TEST(TopicStartup, DoesNotExtendATopicToALostDirectoryThatItIgnored) {
+  SimBroker sim({}, disk_with_lost_log({{"t", 0}, {"t", 2024}}));
+  EXPECT_EQ(partition_states(sim, "t"), "+");
+}
+
+TEST(TopicStartup, DoesNotTakeALostOffsetsPartitionForAnInterruptedCreation) {
+  const auto disk = disk_with_lost_log({{"__consumer_offsets", 0}});
+  oncelog::testing::SimMachine machine(disk);
+  ASSERT_OK(machine.start({"/data"}));
+  ASSERT_OK(machine.store().open_log({"__consumer_offsets", 1}));
+  TopicOptions options{.io = std::make_shared<SimIo>(disk), .data_dirs = {"/data"}};
+  options.internal["__consumer_offsets"].partitions = 2;
+
+  EXPECT_ERROR(ErrorCode::kNotFound, plan_startup(options, machine.store()));
+}
+
 TEST(TopicStartup, DoesNotAcceptALossByCreatingTheTopic) {
   SimBroker sim({}, disk_with_lost_log({{"t", 0}}));
   SimClient client(sim);

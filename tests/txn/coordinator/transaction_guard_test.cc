@@ -176,6 +176,17 @@ TEST_F(TransactionGuard, IsRemovedOnlyAfterARecoveryOfAllDataDirectories) {
   EXPECT_EQ(guards(), 0U);
 }
 
+TEST_F(TransactionGuard, IsKeptByACleanCloseThatHasNotEndedTheTransaction) {
+  ASSERT_NO_FATAL_FAILURE(interrupt_job());
+  ASSERT_OK(crashed_->start({"/a"}));
+  for (const OpenOutcome& opened : crashed_->store().open_logs(nullptr))
+    ASSERT_OK(opened.log);
+
+  ASSERT_OK(crashed_->store().close());
+
+  EXPECT_EQ(guards(), 1U);
+}
+
 TEST_F(TransactionGuard, IsKeptByARecoveryThatCannotSeeTheTransaction) {
   ASSERT_NO_FATAL_FAILURE(interrupt_job());
   run_tool({"/a"});

@@ -279,9 +279,9 @@ constexpr std::array kCoordinatorCalls{
               ASSERT_OK(w.open_backend().coordinator->close());
             }},
     CostRow{"CloseAfterACrash",
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
+            {3, 3, 3, 3},
+            {9, 10, 15, 72},
+            {23, 23, 23, 23},
             [](CostWorld& w) {
               ASSERT_OK(w.open_backend().coordinator->init_producer({"p", 60'000}));
               ASSERT_OK(w.machine().start({"/a", "/b"}));
@@ -291,9 +291,9 @@ constexpr std::array kCoordinatorCalls{
               EXPECT_TRUE(w.machine().paths_with(".transactions/").empty());
             }},
     CostRow{"RefuseAndDeleteALostLog",
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
+            {0, 0, 0, 0},
+            {1, 1, 1, 3},
+            {4, 4, 4, 4},
             [](CostWorld& w) {
               const std::string directory = w.store().find_log({"t", 0}).value()->directory();
               ASSERT_OK(w.store().close());

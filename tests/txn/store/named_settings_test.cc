@@ -92,6 +92,7 @@ TEST_F(NamedSettings, IncludeNoLimitThatAProgramOnlyPassesBack) {
   const auto log = machine_.store().open_log(kLog, machine_.store().stored_options(kLog).value());
 
   EXPECT_EQ(log.value()->options().retention_ms, -1);
+  EXPECT_EQ(log.value()->options().min_compaction_lag_ms, kUnlimited);
   EXPECT_EQ(stored().options.min_compaction_lag_ms, 7);
 }
 

@@ -84,7 +84,8 @@ bool is_interrupted_creation(const TopicOptions& options, const PresentPartition
 }
 
 Status plan_missing(const TopicOptions& options, const std::string& name,
-                    const PresentPartitions& present, bool is_any_offline, StartupPlan& plan) {
+                    const PresentPartitions& present, bool is_any_offline, bool has_loss,
+                    StartupPlan& plan) {
   TopicEntry& entry = plan.current.topics.at(name);
   const std::string missing = describe_missing(entry.partitions, present);
   if (missing.empty()) return {};
@@ -92,8 +93,8 @@ Status plan_missing(const TopicOptions& options, const std::string& name,
   const bool is_stored = stored != plan.stored.contents.topics.end();
   const auto count = static_cast<std::int32_t>(present.size());
   // Version 0.1.0, which had no ids, stored the new count first and then created the logs in order.
-  if (!is_any_offline && is_stored && stored->second.id == kNoTopicId && !entry.kafka_config &&
-      present.lower_bound(count) == present.end()) {
+  if (!has_loss && !is_any_offline && is_stored && stored->second.id == kNoTopicId &&
+      !entry.kafka_config && present.lower_bound(count) == present.end()) {
     log_event(Level::kWarn, "partitions_missing", name,
               text("{}; resuming their creation", missing));
     plan.to_add[name] = entry;
@@ -104,7 +105,7 @@ Status plan_missing(const TopicOptions& options, const std::string& name,
     log_event(Level::kWarn, "partitions_missing", name, text("{}; they are offline", missing));
     return {};
   }
-  if (!is_stored && entry.adopted && is_interrupted_creation(options, present)) {
+  if (!has_loss && !is_stored && entry.adopted && is_interrupted_creation(options, present)) {
     plan.to_add[name] = entry;
     plan.current.creating[name] = std::exchange(entry.partitions, 0);
     return {};
@@ -128,22 +129,24 @@ Result<std::string> read_cleaner_checkpoints(FileSystem& files,
   return all;
 }
 
-/// The directories alone would hide the loss of an adopted topic's highest partitions.
-void count_lost_partitions(const Store& store, StartupPlan& plan) {
-  for (const TopicPartition& name : lost_logs_of(store)) {
-    const auto topic = plan.current.topics.find(name.topic);
-    if (topic != plan.current.topics.end()) {
+/// The directories alone would hide the loss of an adopted topic's highest partitions. Returns the
+/// topics that have lost any.
+std::set<std::string> count_lost_partitions(const Store& store, TopicEntries& topics) {
+  std::set<std::string> names;
+  for (const TopicPartition& lost : lost_logs_of(store)) {
+    names.insert(lost.topic);
+    const auto topic = topics.find(lost.topic);
+    if (topic != topics.end()) {
       TopicEntry& entry = topic->second;
-      if (entry.adopted) entry.partitions = std::max(entry.partitions, name.partition + 1);
-    } else if (std::ranges::count(plan.current.deleted, name.topic, &DeletedTopic::name) > 0) {
-      plan.to_forget.push_back(name);
-    } else {
-      log_event(Level::kWarn, "partitions_missing", name.topic,
-                text("no directory for partition {}, which had records; restore it, or run "
-                     "`oncelog recover --accept-loss`",
-                     name.partition));
+      if (entry.adopted && lost.partition == entry.partitions) ++entry.partitions;
+      if (lost.partition < entry.partitions) continue;  // `plan_missing` reports it
     }
+    log_event(Level::kWarn, "partitions_missing", lost.topic,
+              text("no directory for partition {}, which had records; restore it, or run "
+                   "`oncelog recover --accept-loss`",
+                   lost.partition));
   }
+  return names;
 }
 
 void log_notes(const std::vector<CatalogNote>& notes) {
@@ -189,7 +192,7 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
                   {},
                   std::move(catalog.groups),
                   std::move(catalog.kafka_groups)};
-  count_lost_partitions(store, plan);
+  const std::set<std::string> with_losses = count_lost_partitions(store, plan.current.topics);
   ONCELOG_TRY_ASSIGN(const std::string cleaned,
                      read_cleaner_checkpoints(files, directories.online));
 
@@ -207,7 +210,8 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
     keep_until_configured(name, entry, options.defaults, cleaned);
     fit_kept_settings(entry, defaults);
     if (before.history.empty() || origin_of(entry) != before) revise_now(options, entry);
-    ONCELOG_TRY(plan_missing(options, name, present[name], !directories.offline.empty(), plan));
+    ONCELOG_TRY(plan_missing(options, name, present[name], !directories.offline.empty(),
+                             with_losses.contains(name), plan));
   }
   std::erase_if(plan.current.topics,
                 [](const auto& topic) { return topic.second.partitions == 0; });

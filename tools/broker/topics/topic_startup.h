@@ -14,10 +14,9 @@
 namespace oncelog::tools::broker {
 
 struct StartupPlan {
-  TopicCopies stored;                     ///< the topics file as it is
-  TopicFile current;                      ///< the topics that exist
-  TopicEntries to_add;                    ///< topics to create or extend
-  std::vector<TopicPartition> to_forget;  ///< of deleted topics, but still in the checkpoints
+  TopicCopies stored;   ///< the topics file as it is
+  TopicFile current;    ///< the topics that exist
+  TopicEntries to_add;  ///< topics to create or extend
 };
 
 /// Logs its warnings and modifies nothing. Errors:

@@ -82,7 +82,6 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
                 return std::ranges::count(plan.stored.current_in, data_dir) > 0 &&
                        options_.io->files().sync_directory(data_dir).ok();
               });
-  static_cast<void>(store_->delete_logs(plan.to_forget));  // or else the next start does
   clean_up(names_in(file_.creating));
   std::vector<OpenOutcome> logs = open_logs();
   for (const OpenOutcome& opened : logs) {

@@ -6,6 +6,7 @@
 
 #include "oncelog/compaction.h"
 #include "oncelog/inspect.h"
+#include "oncelog/log_settings.h"
 
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
@@ -78,9 +79,9 @@ Result<LogOptions> configured_compaction(const PartitionPlace& place,
   const auto topic = catalog.topics.find(place.name.topic);
   if (topic == catalog.topics.end() || catalog.unlisted.contains(topic->first)) {
     ONCELOG_TRY_ASSIGN(
-        const std::optional<LogOptions> stored,
-        read_stored_options(io->files(), text("{}/{}", place.root, to_string(place.name))));
-    if (stored) return *stored;
+        const std::optional<LogSettings> stored,
+        read_log_settings(io->files(), text("{}/{}", place.root, to_string(place.name))));
+    if (stored) return stored->options;
   }
   if (topic == catalog.topics.end()) return options;
   catalog.notes.clear();

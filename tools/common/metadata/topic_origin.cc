@@ -145,7 +145,6 @@ void fit_kept_settings(TopicEntry& entry, const LogOptions& defaults) {
       entry.config.erase(name);
     complete_cleanup(entry);
   }
-  const bool is_complete = entry.config.contains("cleanup.policy");
   const TopicConfig by_default = stored_config(defaults);
   const TopicConfig of_library = served_library_defaults();
   for (const std::string name : kRemovalSettings) {
@@ -153,7 +152,6 @@ void fit_kept_settings(TopicEntry& entry, const LogOptions& defaults) {
     if (entry.kept.contains(name) && name != "cleanup.policy")
       entry.config[name] = keeping_both(name, entry.config[name], value);
     if (!is_of_library || entry.config.contains(name)) continue;
-    if (is_complete && name == "retention.bytes") continue;  // the policy has no retention
     // The topic may come to follow the broker's defaults, and a later start may set a retention.
     if (name == "retention.ms" || keeping_both(name, value, of_library.at(name)) != value)
       keep_setting(entry, name, of_library.at(name));

@@ -55,13 +55,14 @@ Result<SettingChanges> parse_setting_changes(const std::vector<std::string>& set
 
 Result<LogOptions> changed_settings(FileSystem& files, const std::string& directory,
                                     const SettingChanges& changes) {
-  std::optional<LogOptions> stored;
+  std::optional<LogSettings> stored;
   // Opening the log reports a path that is unreadable or not a directory.
   if (const Result<FileStat> found = files.stat(directory);
       found.ok() && found->type == FileType::kDirectory) {
-    ONCELOG_TRY_ASSIGN(stored, read_stored_options(files, directory));
+    ONCELOG_TRY_ASSIGN(stored, read_log_settings(files, directory));
   }
-  LogOptions options = stored ? *stored : settings_from_topic(files, directory, changes).options;
+  LogOptions options =
+      stored ? stored->options : settings_from_topic(files, directory, changes).options;
   ONCELOG_TRY(apply_config(options, changes));
   return options;
 }

@@ -310,9 +310,9 @@ plant(txn/log/truncation.cc
     data_dir.set_recovery_point(name, result_->active.recovery_point);]])
 
 plant(txn/store/data_dir_set.cc
-  [[return !has_state_logs ||]]
+  [[return !known.has_state_logs ||]]
   [[if (is_planted("transactions-unguarded")) return false;
-  return !has_state_logs ||]])
+  return !known.has_state_logs ||]])
 
 plant(txn/log/pinned_log.cc
   [[ShardRoute& route = log_->route();]]

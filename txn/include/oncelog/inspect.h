@@ -58,11 +58,9 @@ struct RecordReadOptions {
   Isolation isolation = Isolation::kReadCommitted;
 };
 
-/// The default options, changed by the settings stored in a partition directory. A retention that
-/// nobody has named is unlimited. Returns nothing if the directory has no settings, as when Kafka
-/// or release 0.1 wrote it. Unlike `Store::stored_options`, the result
-/// includes a broker-wide retention or compaction, which the library does not apply.
-/// Errors: kDamaged, kIo.
+/// The options that the settings stored in a partition directory put in force, as
+/// `Store::stored_options` returns them. Returns nothing if it has none, as when Kafka or release
+/// 0.1 wrote it. Errors: kDamaged, kIo.
 Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory);
 

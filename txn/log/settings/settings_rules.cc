@@ -93,13 +93,14 @@ void name_changed_settings(const LogOptions& before, SettingsUser user, LogSetti
 }
 
 /// `options_in_force` suspends a compaction by its lags. A caller that passes those back has not
-/// chosen them.
-void restore_suspended_lags(const LogSettings& current, SettingsUser user, LogOptions& given) {
+/// chosen them, or the compaction. Returns whether it has done so.
+bool restore_suspended_lags(const LogSettings& current, SettingsUser user, LogOptions& given) {
   if (given.min_compaction_lag_ms != kUnlimited ||
       options_in_force(current, user).min_compaction_lag_ms != kUnlimited)
-    return;
+    return false;
   given.min_compaction_lag_ms = current.options.min_compaction_lag_ms;
   given.max_compaction_lag_ms = current.options.max_compaction_lag_ms;
+  return given.cleanup_compact && !current.origin.named.contains("cleanup.policy");
 }
 
 /// A broker's default is not in force for the library, so a caller that passes the same value has
@@ -187,9 +188,10 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
     // revision, that copy would count as later than this call, and replace its value.
     is_news = !change.config->empty() && !history.empty() && history.back().writer != writer;
   } else {
-    restore_suspended_lags(current, user, next.options);
+    const bool stays_suspended = restore_suspended_lags(current, user, next.options);
     name_changed_settings(current.options, user, next);
     if (user == SettingsUser::kLibrary) name_limits_not_in_force(next);
+    if (stays_suspended) next.origin.named.erase("cleanup.policy");
   }
   if (!is_news && next.origin == current.origin) return next;
   std::string seed = std::to_string(now_ms);
@@ -211,16 +213,11 @@ LogSettings as_seen_by_library(LogSettings stored) {
   return stored;
 }
 
-LogOptions without_unnamed_retention(const LogSettings& settings) {
+LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
+  if (user == SettingsUser::kBroker) return settings.options;
   LogOptions options = settings.options;
   if (!settings.origin.named.contains("retention.ms")) options.retention_ms = -1;
   if (!settings.origin.named.contains("retention.bytes")) options.retention_bytes = -1;
-  return options;
-}
-
-LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
-  if (user == SettingsUser::kBroker) return settings.options;
-  LogOptions options = without_unnamed_retention(settings);
   if (options.cleanup_compact && !settings.origin.named.contains("cleanup.policy"))
     options.min_compaction_lag_ms = options.max_compaction_lag_ms = kUnlimited;
   return options;

@@ -39,7 +39,6 @@ bool are_same_settings(const LogSettings& one, const LogSettings& other);
 /// Removes a broker's overrides from a log that follows the library's defaults, and the seven days
 /// that were the default up to release 0.1.9.
 LogSettings as_seen_by_library(LogSettings stored);
-LogOptions without_unnamed_retention(const LogSettings& settings);
 /// For the library, retention and compaction act only by a retention.ms, retention.bytes or
 /// cleanup.policy that someone has named.
 LogOptions options_in_force(const LogSettings& settings, SettingsUser user);
