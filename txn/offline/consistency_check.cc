@@ -67,16 +67,12 @@ Status ConsistencyCheck::before_copy() {
   return inconsistency_error("is in use", *dependency).at(source_.data_dir);
 }
 
-Status ConsistencyCheck::after_copy(FileSystem& files, const DataDirectoryCopy& copy) const {
-  if (copy.partitions.size() < 2) return {};
+Status ConsistencyCheck::after_copy() const {
+  if (source_.partitions.size() < 2) return {};
   const Result<FileStat> directory = source_files_.stat(source_.data_dir);
   if (!was_in_use_ && !may_be_in_use() && directory.ok() && directory->modified_ms == modified_ms_)
     return {};
-  std::vector<std::string> copied;
-  copied.reserve(copy.partitions.size());
-  for (const PartitionCopy& partition : copy.partitions)
-    copied.push_back(partition.path);
-  const std::optional<std::string> dependency = find_dependency(files, copied);
+  const std::optional<std::string> dependency = find_dependency(source_files_, source_.partitions);
   if (!dependency) return {};
   return inconsistency_error("was used during the copy", *dependency).at(source_.data_dir);
 }

@@ -9,7 +9,6 @@
 #include <string>
 
 #include "oncelog/file_system.h"
-#include "oncelog/partition_copy.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/result.h"
 
@@ -25,7 +24,7 @@ class ConsistencyCheck {
   Status before_copy();
   /// For a source that started, or got its first transaction or offset, during the copy.
   /// REQUIRES: `before_copy` has succeeded.
-  Status after_copy(FileSystem& files, const DataDirectoryCopy& copy) const;
+  Status after_copy() const;
 
  private:
   bool may_be_in_use() const;

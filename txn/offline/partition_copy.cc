@@ -181,7 +181,7 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   CopyOptions cached = options;
   cached.source_files = &source_files;
   Status copied = copy_listed_partitions(io, listing, destination, cached, result);
-  if (copied.ok() && !options.allows_inconsistent) copied = consistency.after_copy(files, result);
+  if (copied.ok() && !options.allows_inconsistent) copied = consistency.after_copy();
   if (copied.ok()) copied = destination.finish(result.missing);
   // With a catalog, the store has other data directories, which can hold a transaction's records.
   if (copied.ok() && result.missing.empty() &&

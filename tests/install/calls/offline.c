@@ -74,7 +74,7 @@ static void use_losses(void) {
   FILE* checkpoint = fopen("short/replication-offset-checkpoint", "w");
   CHECK(checkpoint != NULL && fputs("0\n1\nt 0 5\n", checkpoint) >= 0 && fclose(checkpoint) == 0);
   oncelog_store* store = open_store("short");
-  CHECK_OK(oncelog_store_open_logs(store, NULL, NULL, NULL));
+  CHECK_FAILS(oncelog_store_open_logs(store, NULL, NULL, NULL), ONCELOG_ERR_DAMAGED);
   close_store(store);
 
   CHECK_OK(oncelog_list_losses("short/t-0", note_loss, NULL));

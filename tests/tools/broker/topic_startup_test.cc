@@ -281,7 +281,8 @@ TEST(TopicStartup, DoesNotExtendATopicToALostDirectoryThatItIgnored) {
 }
 
 TEST(TopicStartup, DoesNotTakeALostOffsetsPartitionForAnInterruptedCreation) {
-  const auto disk = disk_with_lost_log({{"__consumer_offsets", 0}});
+  const auto disk = std::make_shared<SimDisk>();
+  put_text(*disk, "/data/recovery-point-offset-checkpoint", "0\n1\n__consumer_offsets 0 5\n");
   oncelog::testing::SimMachine machine(disk);
   ASSERT_OK(machine.start({"/data"}));
   ASSERT_OK(machine.store().open_log({"__consumer_offsets", 1}));

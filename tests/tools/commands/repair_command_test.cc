@@ -224,13 +224,6 @@ TEST_F(RecoverLoss, ProduceRefusesALossUntilItIsAccepted) {
   EXPECT_EQ(produce("data/b-0").out, "300 records at offsets 300 to 599\n");
 }
 
-TEST_F(RecoverLoss, ProduceCreatesNoPartitionThatKafkaWouldSetAside) {
-  std::filesystem::create_directory(at("data/__cluster_metadata-0"));
-
-  EXPECT_NE(produce("data/c-0").errors.find("Kafka would discard"), std::string::npos);
-  EXPECT_EQ(produce("data/a-0").exit_code, 0);
-}
-
 TEST_F(RecoverLoss, CheckpointFailsUntilARecordedLossIsAcknowledged) {
   std::ofstream(at("data/a-0/oncelog-lost-300-399")).close();
 

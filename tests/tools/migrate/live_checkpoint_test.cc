@@ -8,6 +8,7 @@
 
 #include "oncelog/backend.h"
 #include "oncelog/offset_store.h"
+#include "oncelog/partition_copy.h"
 #include "oncelog/producer.h"
 
 #include "tests/support/assert_ok.h"
@@ -36,16 +37,14 @@ class LiveCheckpoint : public SourceFixture {
                    .value();
   }
   void commit_offset() const { ASSERT_OK(backend_.offsets->commit("g", {{{"t", 0}, 1}})); }
-  /// Runs the command's two checks, and `action` between the first one and the copy.
+  /// Runs the two checks of a copy, and `action` between them.
   Status copy_around(const std::function<void()>& action) const {
     const std::shared_ptr<Io> io = system_io().value();
     const PartitionListing listing = list_partitions(io->files(), at("data")).value();
     ConsistencyCheck check(io->files(), listing);
     EXPECT_OK(check.before_copy());
     action();
-    const DataDirectoryCopy copy =
-        back_up_data_directory(*io, at("data"), at("copy"), {.allows_inconsistent = true}).value();
-    return check.after_copy(io->files(), copy);
+    return check.after_copy();
   }
 
   Backend backend_;

@@ -62,7 +62,8 @@ class Interrupted : public BrokerDirectory {
 TEST_F(Interrupted, ProduceStoresCompleteLinesAndClosesCleanly) {
   const std::string marker = contents(kMarker);
   for (const int number : kInterruptSignals) {
-    interrupt(text("produce data/t-{}", number), number, "one\ntwo\nthr", [] { return true; });
+    interrupt(text("produce data/t-{} --force", number), number, "one\ntwo\nthr",
+              [] { return true; });
 
     EXPECT_EQ(contents("output"), "2 records at offsets 0 to 1\n");
     EXPECT_EQ(run(text("consume data/t-{}", number)), "one\ntwo\n");
@@ -71,7 +72,7 @@ TEST_F(Interrupted, ProduceStoresCompleteLinesAndClosesCleanly) {
 }
 
 TEST_F(Interrupted, ProduceAbortsItsTransaction) {
-  interrupt("produce data/t-0 --transaction", SIGINT, "one\n", [] { return true; });
+  interrupt("produce data/t-0 --transaction --force", SIGINT, "one\n", [] { return true; });
 
   EXPECT_EQ(contents("output"), "1 record at offset 0, aborted\n");
   run("produce data/t-0 <lines");

@@ -93,7 +93,7 @@ TEST_F(BrokerDirectory, TruncationNamesATransactionWhoseMarkerIsCorrupt) {
 }
 
 TEST_F(BrokerDirectory, ARemovedCommitMarkerCanBeReplaced) {
-  run("produce data/t-0 --transaction --batch-records 1 <lines");
+  run("produce data/t-0 --force --transaction --batch-records 1 <lines");
   constexpr std::size_t kMarkerBytes = 78;
   corrupt("t-0", kMarkerBytes + 2);
 
@@ -218,7 +218,7 @@ TEST_F(OperatorMistakes, CheckpointReportsMissingRecords) {
 }
 
 TEST_F(OperatorMistakes, CheckpointContinuesAfterACorruptPartition) {
-  run("produce data/a-0 <lines");
+  run("produce data/a-0 --force <lines");
   corrupt("a-0", 2);
   EXPECT_TRUE(mentions(run("checkpoint data copy", 1), "incomplete; left out a-0"));
   EXPECT_EQ(contents("copy/meta.properties"), contents("data/meta.properties"));
@@ -254,7 +254,8 @@ TEST_F(OperatorMistakes, ProduceChecksTheTopic) {
   put("mixed", "a=1\nb\n");
   EXPECT_TRUE(mentions(run("produce data/profiles-0 --key-separator = <mixed", 2), "line 2"));
   run("produce data/profiles-0 --force <lines");
-  EXPECT_TRUE(mentions(run("produce data/orders-9 <lines"), "may ignore partition 9"));
+  EXPECT_TRUE(mentions(refused("produce data/orders-9 <lines"), "Kafka would discard"));
+  EXPECT_TRUE(mentions(run("produce data/orders-9 --force <lines"), "may ignore partition 9"));
 }
 
 TEST_F(OperatorMistakes, BrokenPartitionLinkIsAnError) {

@@ -16,7 +16,6 @@
 #include "oncelog/recorded_loss.h"
 #include "oncelog/verify.h"
 
-#include "recovery/inspect/missing_logs.h"
 #include "storage/internal/own_files.h"
 #include "tools/common/commands.h"
 #include "tools/common/document.h"
@@ -133,16 +132,21 @@ class Verification {
     }
   }
 
-  void report_absent_partitions(FileSystem& files, const std::string& data_dir) {
-    const std::vector<TopicPartition> absent = find_absent_partitions(files, data_dir);
-    if (absent.empty()) return;
-    // With a catalog, the log may be in another data directory.
-    const bool is_whole_store = !files.stat(text("{}/{}", data_dir, kCatalogFile)).ok();
-    const Result<std::vector<TopicPartition>> lost = find_missing_logs(files, data_dir);
-    for (const TopicPartition& name : absent) {
+  void report_absent_partitions(FileSystem& files, const PartitionListing& listing) {
+    const std::string& data_dir = listing.data_dir;
+    // Otherwise the log may be in another data directory, or Kafka may have deleted it.
+    const bool is_whole_store =
+        !listing.metadata_log && !files.stat(text("{}/{}", data_dir, kCatalogFile)).ok();
+    for (const TopicPartition& name : find_absent_partitions(files, data_dir)) {
       const std::string path = text("{}/{}", data_dir, to_string(name));
+      const auto is_renamed = [&path](const PartitionListing::Skipped& other) {
+        return other.path.starts_with(path + '.') &&
+               (other.path.ends_with("-delete") || other.path.ends_with("-stray") ||
+                other.path.ends_with("-future"));
+      };
       absent_.push(path);
-      if (is_whole_store && lost.ok() && std::ranges::binary_search(*lost, name)) {
+      if (is_whole_store && std::ranges::count(listing.partitions, path) == 0 &&
+          std::ranges::none_of(listing.skipped, is_renamed)) {
         ++totals_.errors;
         raise(fail(
             make_error(ErrorCode::kDamaged, text("has a checkpoint entry but no directory; restore "
@@ -162,7 +166,7 @@ class Verification {
   void verify_data_dir(FileSystem& files, const PartitionListing& listing) {
     totals_.notes += std::ssize(listing.skipped) - std::ssize(listing.journal_guards);
     raise(report_skipped(listing, options_.json ? &skipped_ : nullptr));
-    report_absent_partitions(files, listing.data_dir);
+    report_absent_partitions(files, listing);
     verify_security_file(files, listing.data_dir);
     const Result<std::vector<RecordedLoss>> losses = list_recorded_losses(files, listing.data_dir);
     if (!losses.ok()) return raise(fail(losses.error()));
