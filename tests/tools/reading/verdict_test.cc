@@ -86,8 +86,8 @@ TEST_F(OkMeansReadable, SkippedAndAbsentDirectoriesAreNamed) {
   std::filesystem::rename(at("kafka/orders-0"), at("kafka/orders-0.old"));
   std::filesystem::rename(at("kafka"), at("logs-1"));  // named like a partition
 
-  EXPECT_TRUE(has(output("verify", "logs-1", 1), "orders-0.old: skipped"));
-  const Json report = json("verify", "logs-1", 1);
+  EXPECT_TRUE(has(output("verify", "logs-1"), "orders-0.old: skipped"));
+  const Json report = json("verify", "logs-1");
   EXPECT_EQ(report["skipped"].items().size(), 1U);
   EXPECT_TRUE(has(to_text(report["absent"]), "orders-0"));
 }
