@@ -57,7 +57,9 @@ void complete_backup(Node& node, Backup& backup, sim::Random& random) {
 bool copy_directory(Node& node, const std::string& directory, const std::string& target,
                     sim::Random& random) {
   Io& io = *node.machine.io();
-  const CopyOptions options{.hard_links = random.percent(50) && !node.swarm.corrupts};
+  // The model checks each partition of such a copy by itself.
+  const CopyOptions options{.hard_links = random.percent(50) && !node.swarm.corrupts,
+                            .allows_inconsistent = node.session.backend.store != nullptr};
   const bool lacks_partition = node.known.directories.lacking_partitions.contains(directory);
   const auto succeeded = [&](std::string_view call, const Status& status) {
     return lacks_partition ? node.succeeded(call, status, {ErrorCode::kDamaged})
