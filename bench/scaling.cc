@@ -130,7 +130,8 @@ Timings measure_one_log(const Workload& workload, int count, const std::string& 
   options.producer_expiration_ms = kUnlimited;
   if (!workload.merges) options.segment_bytes = 128;
   ONCELOG_TRY_ASSIGN(const auto io, make_system_io({}));
-  ONCELOG_TRY_ASSIGN(const auto store, Store::open({.data_dirs = {root}, .io = io}));
+  ONCELOG_TRY_ASSIGN(const auto store,
+                     Store::open({.data_dirs = {root}, .io = io, .compaction_interval_ms = 0}));
   Stopwatch timed{StoreCore::of(*store)->shard()};
   std::shared_ptr<Log> log;
   const auto open = [&]() -> Status {

@@ -199,7 +199,8 @@ Status run(const std::vector<std::string>& arguments) {
   ONCELOG_TRY_ASSIGN(const auto bucket, make_object_store({arguments[2], arguments[3]}));
   ONCELOG_TRY_ASSIGN(
       const auto store,
-      Store::open({.data_dirs = {arguments[1]}, .remote = {.store = bucket, .interval_ms = 0}}));
+      Store::open({.data_dirs = {arguments[1]},
+                   .remote = {.store = bucket, .interval_ms = 0, .upload_wait_ms_max = -1}}));
   const OpenLogOptions options{.config = {{"remote.storage.enable", "true"},
                                           {"retention.ms", "-1"},
                                           {"segment.bytes", "67108864"},

@@ -82,7 +82,7 @@ class StoreClients {
     if (dropped_.ok()) dropped_ = std::move(error);
   }
   /// The result of the store's close: its own error, or else the first one about dropped records.
-  Status close_status(Status closed) ONCELOG_EXCLUDES(mutex_) {
+  Status close_status(const Status& closed) ONCELOG_EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
     return closed.ok() ? dropped_ : closed;
   }

@@ -91,7 +91,10 @@ Result<double> bare_copy(FileSystem& files, const std::string& source, const std
 }
 
 Result<std::shared_ptr<Store>> open_maintenance_store(const TargetOptions& options) {
-  return Store::open({.data_dirs = {options.directory + "/data"}, .commit = options.commit});
+  return Store::open({.data_dirs = {options.directory + "/data"},
+                      .retention_interval_ms = 0,
+                      .compaction_interval_ms = 0,
+                      .commit = options.commit});
 }
 
 Result<Outcome> measure_compaction_throughput(const TargetOptions& options) {

@@ -72,6 +72,7 @@ Result<ScratchStore> ScratchStore::open(const std::string& parent, const AppendW
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
   ScratchStore scratch(std::move(directory));
   StoreOptions options{.data_dirs = {scratch.directory_.path()}, .commit = work.commit};
+  options.compaction_interval_ms = 0;  // a benchmark starts its own passes
   options.shards_per_directory = static_cast<std::size_t>(work.shards);
   ONCELOG_TRY_ASSIGN(scratch.opened_,
                      create_store_logs(options, work.partitions, {.durability = work.durability}));

@@ -38,7 +38,7 @@ std::string map_file_name(const TopicPartition& partition, bool is_finished) {
 
 /// REQUIRES: there is one.
 std::string partitions_text(const std::vector<TopicPartition>& partitions) {
-  const std::string first = to_string(partitions.front());
+  std::string first = to_string(partitions.front());
   if (partitions.size() == 1) return first;
   return text("{} and {}", first, count_text(partitions.size() - 1, "other partition"));
 }

@@ -86,7 +86,8 @@ void back_up_directory(Node& node, const std::string& directory, sim::Random& ra
   complete_backup(node, backup, random);
 }
 
-/// What an operator does with `mv`. REQUIRES: the store was closed cleanly.
+/// What an operator does with `mv` and `recover --accept-loss`.
+/// REQUIRES: the store was closed cleanly.
 void remove_partition(Node& node, std::size_t log) {
   NameModel& name = node.known.names[log];
   if (name.is_absent()) return;
@@ -100,21 +101,15 @@ void remove_partition(Node& node, std::size_t log) {
     const bool synced = process->files().sync_directory("/").ok() &&
                         process->files().sync_directory(directory).ok();
     ONCELOG_ASSERT(synced);
+    // A log that never had records is no loss.
+    node.succeeded(
+        "accept_recorded_losses",
+        accept_recorded_losses(process->files(), partition_path(directory, log)).status(),
+        {ErrorCode::kNotFound});
   }
   name = {};
   if (node.swarm.is_tiered(log)) forget_backups(node, log);
   node.known.directories.joined = false;
-}
-
-/// What the operator does next, unless the partition has been restored.
-void accept_removal(Node& node, std::size_t log) {
-  const auto process = node.machine.operator_process();
-  for (const std::string& directory : node.known.directories.paths) {
-    const std::string path = partition_path(directory, log);
-    if (process->files().stat(path).ok()) continue;
-    node.succeeded("accept_recorded_losses",
-                   accept_recorded_losses(process->files(), path).status(), {ErrorCode::kNotFound});
-  }
 }
 
 void repair_directory(Node& node, const std::string& directory, sim::Random& random) {
@@ -295,8 +290,7 @@ void restore_backup(Node& node, sim::Random& random) {
   const std::size_t log = backup.restorable[random.below(backup.restorable.size())];
   if (node.swarm.is_tiered(log)) return;
   NameModel& name = node.known.names[log];
-  const bool is_removed = !random.percent(60);
-  if (!is_removed) {
+  if (random.percent(60)) {
     node.release(log);
     name.may_be_absent = true;
     if (!node.succeeded("Store::delete_log", node.store().delete_log(name_of_log(log)),
@@ -309,11 +303,7 @@ void restore_backup(Node& node, sim::Random& random) {
     remove_partition(node, log);
   }
   name = {backup.logs.at(log).candidates, true};
-  if (copy_back(node, log, backup, random)) {
-    name.may_be_absent = false;
-  } else if (is_removed) {
-    accept_removal(node, log);
-  }
+  if (copy_back(node, log, backup, random)) name.may_be_absent = false;
 }
 
 void work_offline(Node& node, sim::Random& random) {
@@ -326,9 +316,7 @@ void work_offline(Node& node, sim::Random& random) {
   } else if (choice < 4) {
     repair_directory(node, pick_directory(node, random), random);
   } else {
-    const std::size_t log = random.below(node.swarm.logs);
-    remove_partition(node, log);
-    accept_removal(node, log);
+    remove_partition(node, random.below(node.swarm.logs));
   }
   node.machine.disk().kill(0);
 }

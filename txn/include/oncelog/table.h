@@ -42,6 +42,7 @@ class TableValue {
   bool empty() const { return bytes_.empty(); }
 
   friend bool operator==(const TableValue&, const TableValue&) = default;
+  // NOLINTNEXTLINE(modernize-use-nullptr): the generated comparison has a literal 0.
   friend std::strong_ordering operator<=>(const TableValue&, const TableValue&) = default;
   template <class Traits>
   friend std::basic_ostream<char, Traits>& operator<<(std::basic_ostream<char, Traits>& out,
