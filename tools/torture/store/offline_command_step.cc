@@ -45,6 +45,8 @@ class OfflineCommands {
     for (std::size_t i = 0; i < paths_.size(); ++i)
       run_command({paths_[(first + i) % paths_.size()]}, [](const std::shared_ptr<Store>&) {});
     if (node_.swarm.has_bucket()) return;  // the copy must not change it
+    // As `scrub`, which recovers every log and ends no transaction.
+    run_command(paths_, [](const std::shared_ptr<Store>& store) { store->open_logs(nullptr); });
     run_command(paths_, [this](const std::shared_ptr<Store>& store) { end_transactions(store); });
   }
 
