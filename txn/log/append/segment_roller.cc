@@ -45,7 +45,11 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   incoming.bytes = bytes;
   incoming.last_offset = op.input.batches.back().header.last_offset();
   incoming.max_timestamp = op.input.max_timestamp;
-  if (!placer_.roll_needed(incoming, metadata_.options(), env_.settings_user, *env_.clock)) return;
+  // The user matters only with a retention, and reading it costs each append a cache line.
+  SettingsUser user = SettingsUser::kLibrary;
+  if (metadata_.options().retention_ms >= 0) [[unlikely]]
+    user = env_.settings_user;
+  if (!placer_.roll_needed(incoming, metadata_.options(), user, *env_.clock)) return;
   const Offset first = op.input.batches.front().header.base_offset;
   Offset new_base = derived_files_.base_for(std::max(first, writer_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
