@@ -36,15 +36,12 @@ struct ProducerEntry {
   std::array<ProducerBatch, kProducerBatchesMax> batches{};  ///< oldest first, batch_count valid
   /// The log's clock at the last append. -1 if it is unknown, or while a transaction is open.
   TimestampMs last_append_ms = kNoTimestamp;
-  /// In a sidecar: it was saved so soon after that append that the producer may still retry it.
-  bool may_retry = false;
 
   bool has_open_txn() const { return txn_first_offset != kNoOffset; }
   std::span<const ProducerBatch> cached() const { return std::span(batches).first(batch_count); }
   Sequence last_sequence() const;        ///< -1 without batches
   void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
-  /// Ignores slots beyond `batch_count`, `may_retry`, and `last_append_ms`, which may be an
-  /// estimate.
+  /// Ignores slots beyond `batch_count`, and `last_append_ms`, which no snapshot or batch shows.
   friend bool operator==(const ProducerEntry& a, const ProducerEntry& b);
 };
 

@@ -17,27 +17,12 @@ VerificationGuard next_guard() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
-/// Whether `rebuilt` describes a use of the id that had expired before `known` began.
-bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
-                    const ProducerStateOptions& options) {
-  if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0) return false;
-  if (!may_have_expired_before(rebuilt, known, options)) return false;
-  const ProducerBatch* previous = &rebuilt.cached().back();
-  for (const ProducerBatch& batch : known.cached()) {
-    if (batch.last_offset <= previous->last_offset) continue;
-    if (batch.restarts_after(*std::exchange(previous, &batch))) return true;
-  }
-  return false;
+bool has_expired(const KnownProducer& producer, const ExpiryRule& rule) {
+  return rule.has_expired(producer.has_open_txn(), producer.last_timestamp,
+                          producer.last_append_ms());
 }
 
 }  // namespace
-
-bool may_have_expired_before(const ProducerEntry& earlier, const ProducerEntry& later,
-                             const ProducerStateOptions& options) {
-  const TimestampMs later_ms =
-      std::max({later.last_timestamp, later.last_append_ms, TimestampMs{0}});
-  return ExpiryRule(later_ms, options).is_old(earlier.last_timestamp);
-}
 
 std::optional<ProducerEntry> ProducerState::find(ProducerId producer_id) const {
   const KnownProducer* const found = producers_.find(producer_id);
@@ -116,14 +101,13 @@ ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
   return applied;
 }
 
-ProducerState::Applied ProducerState::replay(const ProducerInput& batch, TimestampMs append_ms) {
+ProducerState::Applied ProducerState::replay(const ProducerInput& batch) {
   CheckContext context;
   context.origin = AppendOrigin::kReplica;
   Result<ProducerDecision> decision = check(std::span(&batch, 1), context);
   ONCELOG_ASSERT(decision.ok());  // replica batches are never rejected
   auto* const update = std::get_if<ProducerUpdate>(&*decision);
   ONCELOG_ASSERT(update != nullptr);  // nor treated as duplicates
-  update->append_ms = append_ms;
   Applied applied = apply(*update);
   applied.notes = std::move(update->notes);
   return applied;
@@ -174,27 +158,31 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
   return verification.guard;
 }
 
-std::size_t ProducerState::expire(TimestampMs now_ms, std::optional<std::size_t> bucket,
-                                  const Selector& is_spared) {
+std::size_t ProducerState::expire(TimestampMs now_ms, std::optional<std::size_t> bucket) {
   const ExpiryRule rule(now_ms, options_);
   std::erase_if(verifications_,
                 [&rule](const auto& entry) { return rule.is_old(entry.second.created_ms); });
-  const auto is_idle = [&](const KnownProducer& producer) {
-    return rule.has_expired(producer.has_open_txn(), producer.last_timestamp,
-                            producer.last_append_ms()) &&
-           !(is_spared && is_spared(producer));
-  };
+  const auto is_idle = [&](const KnownProducer& producer) { return has_expired(producer, rule); };
   const std::size_t expired =
       bucket ? producers_.erase_in_bucket(*bucket, is_idle) : producers_.erase_if(is_idle);
   recent_batches_.remove_unknown(producers_);
   return expired;
 }
 
-void ProducerState::change_append_times(
-    const std::function<TimestampMs(const KnownProducer&)>& time_of) {
-  producers_.change_each([&time_of](KnownProducer& producer) {
-    if (!producer.has_open_txn()) producer.set_activity(kNoOffset, time_of(producer));
+bool ProducerState::is_due_to_expire(ProducerId producer_id, TimestampMs now_ms) const {
+  const KnownProducer* const producer = producers_.find(producer_id);
+  return producer != nullptr && has_expired(*producer, ExpiryRule(now_ms, options_));
+}
+
+bool ProducerState::renew(Renewed which, TimestampMs now_ms) {
+  bool has_renewed = false;
+  producers_.change_each([&](KnownProducer& producer) {
+    if (producer.has_open_txn()) return;  // its marker will set the time
+    if (which == Renewed::kWithoutTime && producer.last_append_ms() != kNoTimestamp) return;
+    producer.set_activity(kNoOffset, now_ms);
+    has_renewed = true;
   });
+  return has_renewed;
 }
 
 void ProducerState::inherit_expiry(const Lookup& find_known) {
@@ -202,7 +190,7 @@ void ProducerState::inherit_expiry(const Lookup& find_known) {
   producers_.change_each([&](KnownProducer& producer) {
     if (producer.has_open_txn()) return;
     const std::optional<ProducerEntry> known = find_known(producer.id);
-    if (!known || is_earlier_use(producer.entry(), *known, options_)) {
+    if (!known) {
       expired.push_back(producer.id);
     } else if (known->last_append_ms != kNoTimestamp) {
       producer.set_activity(kNoOffset, known->last_append_ms);

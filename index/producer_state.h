@@ -83,8 +83,7 @@ struct ProducerStateOptions {
 /// timestamp and its last append are at least `producer.id.expiration.ms` old.
 ///
 /// Kafka uses the timestamp alone. That forgets an active producer that copies old records, and
-/// then stores its retry twice. Never forgetting is wrong too: a program that reuses its producer
-/// id starts at sequence 0 again, and its new records would be dropped as duplicates.
+/// then stores its retry twice.
 class ExpiryRule {
  public:
   /// Producers choose their timestamps, so subtracting one from the time could overflow.
@@ -101,11 +100,6 @@ class ExpiryRule {
  private:
   TimestampMs limit_ms_;
 };
-
-/// Whether the times allow that a producer expired between two of its states. A step back in its
-/// sequence is no proof by itself, because a coordinator's batches all start at sequence 0.
-bool may_have_expired_before(const ProducerEntry& earlier, const ProducerEntry& later,
-                             const ProducerStateOptions& options);
 
 /// Proof that the coordinator has added this partition to the producer's transaction. 0: none.
 using VerificationGuard = std::int64_t;
@@ -153,8 +147,9 @@ class ProducerState {
     std::vector<std::string> notes;  ///< the update's notes; set only by `replay`
   };
   Applied apply(const ProducerUpdate& update);
-  /// For recovery: checks a batch that is already in the log as kReplica, and applies it.
-  Applied replay(const ProducerInput& batch, TimestampMs append_ms = kNoTimestamp);
+  /// For recovery: checks a batch that is already in the log as kReplica, and applies it. Its
+  /// producer is left without an append time.
+  Applied replay(const ProducerInput& batch);
 
   /// Returns a guard for a producer that has no open transaction in this partition. A pending guard
   /// is reused, which may lower its lowest sequence or raise its epoch. Returns kNoGuard, which
@@ -179,14 +174,15 @@ class ProducerState {
   Offset map_end() const { return map_end_; }
   void set_map_end(Offset end) { map_end_ = end; }
 
-  using Selector = std::function<bool(const KnownProducer&)>;
   /// Removes the producers that have expired by the ExpiryRule, and pending verifications of that
   /// age. Returns the number of producers removed. With `bucket`, it visits only that part of the
-  /// table. Producers for which `is_spared` holds are kept.
-  std::size_t expire(TimestampMs now_ms, std::optional<std::size_t> bucket = std::nullopt,
-                     const Selector& is_spared = nullptr);
-  /// Asks `time_of` for the time of the last append of each producer without an open transaction.
-  void change_append_times(const std::function<TimestampMs(const KnownProducer&)>& time_of);
+  /// table.
+  std::size_t expire(TimestampMs now_ms, std::optional<std::size_t> bucket = std::nullopt);
+  /// Whether `expire` would remove this producer.
+  bool is_due_to_expire(ProducerId producer_id, TimestampMs now_ms) const;
+  enum class Renewed : std::uint8_t { kWithoutTime, kAll };
+  /// Makes `now_ms` the time of these producers' last append. Returns whether there were any.
+  bool renew(Renewed which, TimestampMs now_ms);
   using Lookup = std::function<std::optional<ProducerEntry>(ProducerId)>;
   /// Corrects a state that was rebuilt from snapshots and batches, which show neither the time of
   /// an append nor an expiry. `find_known` returns what the log knew at the same or a later offset.

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <string>
 
-#include "index/append_times.h"
 #include "index/damaged.h"
 #include "storage/base/endian.h"
 #include "storage/base/unknown_version.h"
@@ -14,7 +13,8 @@ namespace oncelog {
 namespace {
 
 constexpr std::array<char, 8> kSidecarMagic{'O', 'N', 'C', 'E', 'L', 'O', 'G', '1'};
-constexpr std::int32_t kSidecarVersion = 5;
+constexpr std::int32_t kSidecarVersion = 6;
+constexpr std::int32_t kSidecarVersionWithoutTimes = 5;    // its producers have no append time
 constexpr std::int32_t kSidecarVersionWithoutBatches = 4;  // ends after the leader epochs
 constexpr std::int32_t kSidecarVersionMin = 3;             // ends after the snapshots
 constexpr std::size_t kSidecarVersionAt = 8;
@@ -22,7 +22,7 @@ constexpr std::size_t kHashAt = 12;  // covers the bytes from kBodyAt to the end
 constexpr std::size_t kBodyAt = 20;
 
 constexpr std::size_t kSegmentBytes = 56 + kBatchHeaderBytes + 16 + 4 + 8;
-constexpr std::size_t kProducerBytesMin = 8 + 2 + 4 + 8 + 8 + 1;
+constexpr std::size_t kProducerBytesMin = 8 + 2 + 4 + 8 + 8 + 1;  // without its append time
 constexpr std::size_t kBatchBytes = 4 + 8 + 4 + 8;
 constexpr std::size_t kSnapshotBytes = 8;
 constexpr std::size_t kRecentBatchBytes = 8 + 8 + 8 + 8 + 4;
@@ -97,6 +97,7 @@ void put_producer(Writer& out, ProducerId producer_id, const ProducerEntry& entr
   out.put(entry.coordinator_epoch);
   out.put(entry.last_timestamp);
   out.put(entry.txn_first_offset);
+  out.put(entry.last_append_ms);
   out.put(entry.batch_count);
   for (const ProducerBatch& batch : entry.cached()) {
     out.put(batch.last_sequence);
@@ -107,13 +108,14 @@ void put_producer(Writer& out, ProducerId producer_id, const ProducerEntry& entr
 }
 
 // Returns false if the entry has more than kProducerBatchesMax batches.
-bool get_producer(MessageReader& in, ProducerList& into) {
+bool get_producer(MessageReader& in, std::int32_t version, ProducerList& into) {
   const auto producer_id = in.integer<ProducerId>();
   ProducerEntry entry;
   entry.epoch = in.integer<ProducerEpoch>();
   entry.coordinator_epoch = in.integer<CoordinatorEpoch>();
   entry.last_timestamp = in.integer<TimestampMs>();
   entry.txn_first_offset = in.integer<Offset>();
+  if (version > kSidecarVersionWithoutTimes) entry.last_append_ms = in.integer<TimestampMs>();
   const auto batch_count = in.integer<std::uint8_t>();
   if (batch_count > kProducerBatchesMax) return false;
   for (std::uint8_t i = 0; i < batch_count; ++i) {
@@ -184,13 +186,14 @@ Status get_active(MessageReader& in, Sidecar& into) {
   return {};
 }
 
-Status get_producers(MessageReader& in, Sidecar& into) {
+Status get_producers(MessageReader& in, std::int32_t version, Sidecar& into) {
   const std::size_t begin = in.position();
   const std::size_t count = get_count(in, kProducerBytesMin);
   into.producers.reserve(count);
   for (std::size_t i = 0; i < count && !in.failed(); ++i) {
     const std::size_t at = in.position();
-    if (!get_producer(in, into.producers)) return damaged_at(at, "producer with too many batches");
+    if (!get_producer(in, version, into.producers))
+      return damaged_at(at, "producer with too many batches");
   }
   if (in.failed()) return {};  // the caller reports it
   if (Status status = check_producers(into.producers, into.active.offset); !status.ok()) {
@@ -275,7 +278,7 @@ Result<Sidecar> get_sidecar(std::span<const std::byte> bytes, std::int32_t versi
   ONCELOG_TRY(get_segments(in, sidecar.sealed));
   ONCELOG_TRY(get_segments(in, sidecar.replaced));
   ONCELOG_TRY(get_active(in, sidecar));
-  ONCELOG_TRY(get_producers(in, sidecar));
+  ONCELOG_TRY(get_producers(in, version, sidecar));
   if (!in.failed()) ONCELOG_TRY(get_snapshots(in, sidecar));
   if (version > kSidecarVersionMin) {
     for_each_summary(sidecar, [&](SidecarSegment& segment) {
@@ -323,26 +326,15 @@ bool matches_aborted(const SidecarSegment& segment, const TxnIndex& index) {
 
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers) {
   sidecar.producers = list_producers(*producers.table);
-  for (auto& [id, entry] : sidecar.producers) {
-    const Offset last = entry.batch_count == 0 ? 0 : entry.cached().back().last_offset;
-    entry.may_retry =
-        entry.last_append_ms > producers.retries_from_ms && last >= producers.retries_from;
-  }
   sidecar.recent_batches = producers.recent_batches;
   sidecar.active.last_stable_offset = producers.last_stable_offset;
   return sidecar;
 }
 
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
-  std::vector<std::byte> file = encode_sidecar_state(sidecar);
-  encode_append_times(sidecar.producers, xxh3_64(file), file);
-  return file;
-}
-
-std::vector<std::byte> encode_sidecar_state(const Sidecar& sidecar) {
   const std::vector<RecentBatch>& recent = sidecar.recent_batches.all();
   Writer out(kBodyAt + (sidecar.sealed.size() + sidecar.replaced.size() + 2) * kSegmentBytes +
-             sidecar.producers.size() * (kProducerBytesMin + kBatchBytes) +
+             sidecar.producers.size() * (kProducerBytesMin + sizeof(TimestampMs) + kBatchBytes) +
              sidecar.snapshots.size() * kSnapshotBytes + recent.size() * kRecentBatchBytes);
   out.put_bytes(std::as_bytes(std::span(kSidecarMagic)));
   out.put(kSidecarVersion);
@@ -399,9 +391,7 @@ Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::si
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   std::size_t size = 0;
   Result<Sidecar> sidecar = decode_leading_sidecar(bytes, size);
-  if (!sidecar.ok() || size == bytes.size()) return sidecar;
-  size += decode_append_times(bytes.subspan(size), xxh3_64(bytes.first(size)), sidecar->producers);
-  if (size != bytes.size()) return damaged_at(size, "sidecar has trailing bytes");
+  if (sidecar.ok() && size != bytes.size()) return damaged_at(size, "sidecar has trailing bytes");
   return sidecar;
 }
 

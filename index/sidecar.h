@@ -85,20 +85,16 @@ struct CapturedProducers {
   std::shared_ptr<const ProducerCopy> table;
   RecentBatches recent_batches;
   Offset last_stable_offset = 0;
-  TimestampMs retries_from_ms = INT64_MAX;  ///< a later append sets `ProducerEntry::may_retry`
-  Offset retries_from = 0;                  ///< unless the producer's last batch ends below this
 };
 /// Sorts the producers, which can take too long for a shard.
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers);
 
-/// A whole file without records: the state, and then the producers' append times.
+/// A whole file without records.
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar);
-/// The same without the append times.
-std::vector<std::byte> encode_sidecar_state(const Sidecar& sidecar);
 /// Fails with kDamaged and the byte position. Counts are checked against the size before
 /// allocating.
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes);
-/// Decodes only the state, which other bytes may follow. Sets `size` to that of the state.
+/// The same for a sidecar that other bytes may follow. Sets `size` to that of the sidecar.
 Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::size_t& size);
 
 /// Continues a segment's header chain: XXH3-128 of the previous hash (high, low, big-endian) and

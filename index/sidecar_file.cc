@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "index/append_times.h"
+#include "index/legacy/append_times.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 
@@ -129,22 +129,8 @@ Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes) {
   SidecarFile file{std::move(sidecar), stored};
   while (apply_record(bytes.subspan(size), file))
     size = static_cast<std::size_t>(file.stored.bytes);
-  file.stored.times_bytes = static_cast<std::int64_t>(
-      decode_append_times(bytes.subspan(size), file.stored.hash, file.sidecar.producers));
-  const auto rest = bytes.subspan(size + static_cast<std::size_t>(file.stored.times_bytes));
-  if (rest.empty()) return file;
-  if (Result<Sidecar> before = decode_sidecar(rest); before.ok())
-    file.before_truncation = std::move(before).value();
-  return file;
-}
-
-std::vector<std::byte> encode_interim_sidecar(const Sidecar& rewound, const Sidecar& before) {
-  Sidecar producers;
-  producers.active = before.active;
-  producers.producers = before.producers;
-  std::vector<std::byte> file = encode_sidecar(rewound);
-  const std::vector<std::byte> rest = encode_sidecar(producers);
-  file.insert(file.end(), rest.begin(), rest.end());
+  size += decode_append_times(bytes.subspan(size), file.stored.hash, file.sidecar.producers);
+  file.has_invalid_end = size < bytes.size();
   return file;
 }
 
@@ -158,11 +144,11 @@ SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
     write.position = stored.bytes;
     sidecar.sealed.clear();
     sidecar.replaced.clear();
-    state = encode_sidecar_state(sidecar);
+    state = encode_sidecar(sidecar);
   } else {
     const EntryCounts kept =
         stored.base_offset == active.base_offset ? stored.in_index_files : EntryCounts();
-    write.bytes = encode_sidecar_state(sidecar);
+    write.bytes = encode_sidecar(sidecar);
     stored = without_records(sidecar, write.bytes);
     stored.in_index_files = stored.entries = kept;
   }
@@ -179,8 +165,6 @@ SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
     pass_record(record, stored);
     write.bytes.insert(write.bytes.end(), record.begin(), record.end());
   }
-  stored.times_bytes =
-      static_cast<std::int64_t>(encode_append_times(sidecar.producers, stored.hash, write.bytes));
   return write;
 }
 

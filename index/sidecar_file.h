@@ -1,6 +1,6 @@
 // The file oncelog.sidecar: an encoded Sidecar, followed by a record for each later checkpoint. A
 // record also has the entries that the active segment's .index and .timeindex lack, so most saves
-// are one small append. The file ends with the producers' append times (index/append_times.h).
+// are one small append.
 //
 // The index files themselves are only replaced, because a torn append could leave zeros, which
 // recovery takes for Kafka's preallocation.
@@ -40,8 +40,7 @@ struct StoredSidecar {
   std::uint64_t layout = 0;        ///< a hash of what records cannot change
   Offset base_offset = kNoOffset;  ///< of the active segment
   EntryCounts in_index_files = {};
-  EntryCounts entries = {};      ///< in those files or in the records
-  std::int64_t times_bytes = 0;  ///< of the append times after `bytes`, which a record overwrites
+  EntryCounts entries = {};  ///< in those files or in the records
 
   /// Whether a record can describe `next`, and outdated ones do not yet make up most of the file.
   bool can_append(const Sidecar& next) const;
@@ -56,17 +55,12 @@ struct IndexBytes {
 struct SidecarFile {
   Sidecar sidecar;  ///< at the last checkpoint
   StoredSidecar stored;
-  IndexBytes entries = {};                        ///< those that follow `stored.in_index_files`
-  std::optional<Sidecar> before_truncation = {};  ///< see `encode_interim_sidecar`
+  IndexBytes entries = {};       ///< those that follow `stored.in_index_files`
+  bool has_invalid_end = false;  ///< such as a torn record
 };
 
 /// Ignores everything from the first invalid record on. Errors are those of `decode_sidecar`.
 Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes);
-
-/// The file while a truncation removes batches. After a crash, recovery replays those that remain,
-/// and only the state `before` shows which of their producers had expired. It follows the append
-/// times, where earlier releases take it for a torn record.
-std::vector<std::byte> encode_interim_sidecar(const Sidecar& rewound, const Sidecar& before);
 
 struct SidecarWrite {
   std::vector<std::byte> bytes;

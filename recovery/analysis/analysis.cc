@@ -115,6 +115,8 @@ Status Analysis::list() {
 }
 
 Status Analysis::open_segments() {
+  ONCELOG_ASSERT(plan_->segments.empty());
+  ONCELOG_ASSERT(std::ranges::is_sorted(plan_->names.segments, {}, &SegmentFiles::base_offset));
   for (const SegmentFiles& names : plan_->names.segments) {
     SegmentPlan segment;
     segment.files = names;
@@ -128,7 +130,6 @@ Status Analysis::open_segments() {
     }
     segment.open.size = stat.size;
     segment.device = stat.device;
-    segment.modified_ms = plan_->original_modified_ms(names.log, stat.modified_ms);
     segment.summary.base_offset = names.base_offset;
     segment.next_offset = names.base_offset;
     plan_->segments.push_back(std::move(segment));
@@ -178,6 +179,7 @@ Status Analysis::find_uncached_tails() {
 /// only recovery can rebuild it. Compacted logs are checked at once, because Kafka's cleaner keeps
 /// a segment's time and may keep its size.
 void Analysis::find_unchanged_segments() {
+  ONCELOG_ASSERT(plan_->segments.size() == plan_->names.segments.size());
   const std::optional<Sidecar>& sidecar = plan_->sidecar.sidecar;
   if (!sidecar || sidecar->sealed.empty() || !sidecar->replaced.empty() ||
       !plan_->names.renames.empty())
@@ -233,6 +235,8 @@ Result<bool> Analysis::take_covered_segments(std::size_t first) {
 Status Analysis::scan() {
   using SidecarUse = ProducerRecovery::SidecarUse;
   const SidecarFindings& found = plan_->sidecar;
+  ONCELOG_ASSERT(!found.covers || found.checkpoint == SidecarMatch::kEqual);
+  ONCELOG_ASSERT(plan_->report.batches_scanned == 0);
   const bool covers = found.covers && !reads_everything_;
   bool skips = false;
   if (covers) {
@@ -257,6 +261,9 @@ Status Analysis::scan() {
 /// False if the log is truncated in this segment.
 Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   using Next = TailClassifier::Next;
+  ONCELOG_ASSERT(i < plan_->segments.size());
+  ONCELOG_ASSERT(!at_checkpoint ||
+                 plan_->segments[i].open.base_offset <= plan_->sidecar.sidecar->active.offset);
   producers_.enter_segment(i);
   recorded_ = at_checkpoint ? nullptr
                             : recorded_summary(plan_->sidecar, plan_->segments[i].open.base_offset);
@@ -327,6 +334,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
 /// that has records from `suspect_from` on.
 void Analysis::note_undecided(Offset suspect_from) {
   if (!plan_->read_only) return;
+  ONCELOG_ASSERT(!plan_->report.damage.empty());
   const Offset corrupt = plan_->report.damage.back().first_offset;
   const Offset open = std::min(producers_.first_unstable().value_or(corrupt), suspect_from);
   std::vector<DamagedRange>& undecided = plan_->undecided;
@@ -380,6 +388,7 @@ Status Analysis::check_overlap(std::size_t i, const ScannedBatch& batch) const {
 }
 
 Status Analysis::finish_segment(std::size_t i, SegmentPass& pass, bool sealed) {
+  ONCELOG_ASSERT(!sealed || i + 1 < plan_->segments.size());
   ONCELOG_TRY(indexes_.finish_pass(i, pass, sealed));
   SegmentPlan& segment = plan_->segments[i];
   const Offset durable = plan_->checkpointed.recovery_point.value_or(0);

@@ -4,9 +4,6 @@
 // left the state incomplete. A scan of the whole log writes only those of the last two segments,
 // and those from a usable sidecar's checkpoint on. A failed write does not fail the open.
 //
-// Recovery expires producers by the append times in the sidecar. Where none is stored, it uses the
-// modification time that the segment, journal, snapshot or sidecar had before the recovery.
-//
 // The hashes of `duplicate_search` come from an equal or retired sidecar, and from the later
 // batches in the log's last 128 MiB.
 #include "recovery/analysis/producer_recovery.h"
@@ -63,8 +60,7 @@ Status ProducerRecovery::begin(SidecarUse use) {
   begin_recent_batches();
   choose_state_snapshots();
   if (at_checkpoint()) {
-    adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset,
-          std::string(kSidecarFile));
+    adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
     plan_.sidecar.sidecar->producers = ProducerList();  // frees it before snapshots are read
   } else if (!plan_.segments.empty()) {
     ONCELOG_TRY(adopt_snapshots_up_to(plan_.segments.front().open.base_offset));
@@ -72,19 +68,17 @@ Status ProducerRecovery::begin(SidecarUse use) {
   return {};
 }
 
-void ProducerRecovery::adopt(const ProducerList& saved, Offset offset, std::string file) {
-  replay_.adopt(saved, offset, file == kSidecarFile);
-  saved_file_ = std::move(file);
-  saved_offset_ = next_offset_ = offset;
-  may_retry_.clear();
-  for (const auto& [id, entry] : saved) {
-    if (entry.may_retry) may_retry_.insert(id);
-  }
+void ProducerRecovery::adopt(const ProducerList& saved, Offset offset, bool is_sidecar) {
+  replay_.adopt(saved, offset, is_sidecar);
+  next_offset_ = offset;
+  for (const auto& [id, entry] : saved)
+    newest_stored_ms_ = std::max(newest_stored_ms_, entry.last_append_ms);
   lacks_batches_ = false;
 }
 
 void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
   const BatchHeader& header = batch.header;
+  ONCELOG_ASSERT(next_offset_ != kNoOffset);  // a segment has been entered
   // A follower, or a truncation inside a batch, leaves gaps inside a segment. Such a gap hides no
   // producer from a replay that began with those of the sidecar.
   const bool is_harmless =
@@ -96,8 +90,7 @@ void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& a
   if (!snapshots.empty() && snapshots.back() > header.base_offset &&
       snapshots.back() < next_offset_)
     bad_snapshots_.insert(snapshots.back());
-  if (header.is_control()) last_markers_[header.producer_id] = header.base_offset;
-  replay_.add(batch, aborted, segment_ms_);
+  replay_.add(batch, aborted);
   if (plan_.options.hashes_batches) add_recent_batch(batch);
 }
 
@@ -136,7 +129,6 @@ void ProducerRecovery::add_recent_batch(const ScannedBatch& batch) {
 void ProducerRecovery::enter_segment(std::size_t i) {
   const Offset base = plan_.segments[i].open.base_offset;
   segment_base_ = base;
-  segment_ms_ = written_ms(plan_.segments[i]);
   if (next_offset_ == kNoOffset) next_offset_ = base;
   if (i == 0 || !at_checkpoint()) return;
   if (base == plan_.segments[i - 1].next_offset) return;
@@ -154,6 +146,7 @@ void ProducerRecovery::enter_segment(std::size_t i) {
 Status ProducerRecovery::rebuild_snapshot(std::size_t i) {
   if (i == 0) return {};
   const Offset base = plan_.segments[i].open.base_offset;
+  ONCELOG_ASSERT(segment_base_ == base);
   if (next_offset_ != base) return {};
   ONCELOG_TRY(adopt_snapshots_up_to(base));
   if (lacks_batches_) return {};
@@ -165,113 +158,36 @@ Status ProducerRecovery::rebuild_snapshot(std::size_t i) {
   return {};
 }
 
-/// A time at which all batches of the segment had been appended. A replay of the journal has
-/// modified the segments that it restored, so it reports the time that they had before.
-TimestampMs ProducerRecovery::written_ms(const SegmentPlan& segment) const {
-  const CheckpointedState& checkpointed = plan_.checkpointed;
-  const TimestampMs now_ms = plan_.options.now_ms > 0 ? plan_.options.now_ms : INT64_MAX;
-  TimestampMs time_ms = segment.modified_ms > 0 ? std::min(segment.modified_ms, now_ms) : now_ms;
-  const Offset base = segment.open.base_offset;
-  if (checkpointed.journal_ms && base >= checkpointed.journal_written_base &&
-      base < checkpointed.journal_written_end)
-    time_ms = std::min(time_ms, *checkpointed.journal_ms);
-  return time_ms == INT64_MAX ? kNoTimestamp : time_ms;
-}
-
-/// Snapshots, and the sidecars of earlier releases, do not say when a producer last appended. It
-/// was before that file was written, and before the segment of its last batch was. The time of the
-/// open would be simpler, but then a program that restarts often would never forget a producer.
-void ProducerRecovery::estimate_append_times() {
-  std::optional<TimestampMs> saved_ms;
-  plan_.producers.change_append_times([&](const KnownProducer& producer) {
-    if (producer.last_append_ms() != kNoTimestamp) return producer.last_append_ms();
-    const TimestampMs now_ms = plan_.options.now_ms;
-    if (!saved_ms) {
-      const Result<FileStat> file = files_.stat(plan_.path_of(saved_file_));
-      saved_ms = plan_.original_modified_ms(saved_file_, file.ok() ? file->modified_ms : now_ms);
-      if (now_ms > 0) saved_ms = std::min(*saved_ms, now_ms);
-    }
-    const std::size_t count = plan_.segments_up_to(producer.last_offset());
-    const bool may_have_marker = producer.coordinator_epoch != kNoCoordinatorEpoch;
-    if (count == 0 || may_have_marker) return *saved_ms;
-    return std::min(*saved_ms, written_ms(plan_.segments[count - 1]));
-  });
-}
-
-/// A marker is an append too, but the producer's entry has only the offsets of its data batches.
-Offset ProducerRecovery::last_append_offset(const KnownProducer& producer) const {
-  const auto marker = last_markers_.find(producer.id);
-  return std::max(producer.last_offset(),
-                  marker == last_markers_.end() ? kNoOffset : marker->second);
-}
-
-/// The last state that was saved before a truncation which left the sidecar with its temporary
-/// name.
-Result<std::optional<Sidecar>> ProducerRecovery::read_renamed_sidecar() const {
-  if (!plan_.names.awaits_sidecar) return std::optional<Sidecar>();
-  ONCELOG_TRY_ASSIGN(SidecarFindings renamed,
-                     read_sidecar(files_, plan_.directory, temp_file_name(kSidecarFile)));
-  return std::move(renamed.before_truncation ? renamed.before_truncation : renamed.sidecar);
-}
-
 /// A truncation to a log start offset inside the first segment renames the sidecar before it writes
 /// its snapshot. If that segment has no snapshot either, only the renamed file has the producers of
 /// deleted segments. A full truncation has dropped them once it has removed that segment.
-void ProducerRecovery::restore_from_renamed_sidecar(const Sidecar& renamed) {
-  if (plan_.segments_kept == 0 || follows_sidecar()) return;
+Status ProducerRecovery::restore_from_renamed_sidecar() {
+  if (!plan_.names.awaits_sidecar || plan_.segments_kept == 0 || follows_sidecar()) return {};
   const Offset first_base = plan_.segments.front().open.base_offset;
-  if (plan_.log_start <= first_base || renamed.active.offset < first_base ||
-      plan_.is_state_snapshot(first_base))
-    return;
+  if (plan_.log_start <= first_base || plan_.is_state_snapshot(first_base)) return {};
+  ONCELOG_TRY_ASSIGN(const SidecarFindings found,
+                     read_sidecar(files_, plan_.directory, temp_file_name(kSidecarFile)));
+  const std::optional<Sidecar>& renamed = found.sidecar;
+  if (!renamed || renamed->active.offset < first_base) return {};
   // The truncation may already have removed later segments, and with them a marker.
-  const auto keeps_markers = [&](ProducerId) { return renamed.active.offset <= plan_.log_end; };
-  restore_deleted_producers(renamed.producers, first_base, plan_.log_end, keeps_markers,
+  const auto keeps_markers = [&](ProducerId) { return renamed->active.offset <= plan_.log_end; };
+  restore_deleted_producers(renamed->producers, first_base, plan_.log_end, keeps_markers,
                             replay_.state());
-  // Their batches were not replayed, so only the sidecar can spare them.
-  saved_offset_ = std::max(saved_offset_, first_base);
-  for (const auto& [id, entry] : renamed.producers) {
-    if (entry.may_retry) may_retry_.insert(id);
-  }
+  return {};
 }
 
-/// If a crash has interrupted a truncation, the replay has met batches of any age, and with them
-/// producers that had expired. The producers from before the truncation either follow the rewound
-/// sidecar, or are in the earlier sidecar, which has its temporary name.
-void ProducerRecovery::repeat_expiry_before_truncation(const std::optional<Sidecar>& renamed) {
-  const std::optional<Sidecar>& before = plan_.sidecar.before_truncation;
-  if (before && plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer) inherit_expiry(*before);
-  if (renamed) inherit_expiry(*renamed);
-}
-
-/// Batches may have been appended since `before` was saved, also by an earlier release. A producer
-/// is therefore kept if its offset or its timestamp shows that it cannot have expired by then.
-void ProducerRecovery::inherit_expiry(const Sidecar& before) {
-  const ExpiryRule rule(plan_.options.now_ms, plan_.options.producers);
-  plan_.producers.inherit_expiry([&](ProducerId id) {
-    const KnownProducer& replayed = *plan_.producers.producers().find(id);
-    const bool may_have_expired =
-        last_append_offset(replayed) < before.active.offset && rule.is_old(replayed.last_timestamp);
-    return may_have_expired ? find_producer(before.producers, id) : replayed.entry();
-  });
-}
-
-/// A producer whose batch the last saved state lacks, or has only just covered, may have missed its
-/// acknowledgement in the crash. Its retry must be a duplicate, however long the log was down. A
-/// tool's open gives it no chance to retry, and the next open will not replay its batch, so there
-/// it counts as active now.
-void ProducerRecovery::expire_unless_replayed() {
-  const TimestampMs now_ms = plan_.options.now_ms;
-  if (now_ms <= 0) return;
-  const auto is_replayed = [this](const KnownProducer& producer) {
-    return last_append_offset(producer) >= saved_offset_ || may_retry_.contains(producer.id);
-  };
-  if (plan_.options.expires_producers) {
-    plan_.producers.expire(now_ms, std::nullopt, is_replayed);
-    return;
-  }
-  plan_.producers.change_append_times([&](const KnownProducer& producer) {
-    return is_replayed(producer) ? now_ms : producer.last_append_ms();
-  });
+/// Applies rule B. The replay has left its producers without a time.
+void ProducerRecovery::date_and_expire() {
+  using Renewed = ProducerState::Renewed;
+  const RecoverOptions& options = plan_.options;
+  if (options.now_ms <= 0) return;
+  const bool is_clean = plan_.checkpointed.clean || options.was_closed_cleanly;
+  const bool hides_crash = options.purpose == LoadPurpose::kMaintenance && !is_clean;
+  const bool has_renewed =
+      plan_.producers.renew(hides_crash ? Renewed::kAll : Renewed::kWithoutTime, options.now_ms);
+  if (options.purpose != LoadPurpose::kOpen) return;
+  plan_.has_unsaved_times = has_renewed;
+  plan_.producers.expire(is_clean ? options.now_ms : std::min(newest_stored_ms_, options.now_ms));
 }
 
 void ProducerRecovery::choose_state_snapshots() {
@@ -313,7 +229,7 @@ Status ProducerRecovery::adopt_snapshots_up_to(Offset offset) {
     adopt_sidecar_up_to(at - 1);  // at the same offset, the sidecar is the later state
     ONCELOG_TRY_ASSIGN(const auto list, load_snapshot(at));
     if (!list) continue;
-    adopt(*list, at, file_name(FileKind::kSnapshot, at));
+    adopt(*list, at, false);
     plan_.report.snapshot_used = at;
   }
   adopt_sidecar_up_to(offset);
@@ -326,8 +242,7 @@ void ProducerRecovery::adopt_sidecar_up_to(Offset offset) {
   const bool usable = sidecar_use_ == SidecarUse::kWhenReached;
   if (sidecar_adopted_ || !usable || plan_.sidecar.sidecar->active.offset > offset) return;
   sidecar_adopted_ = true;
-  adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset,
-        std::string(kSidecarFile));
+  adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
 }
 
 /// Deletes the snapshots that are stray, corrupt or above the log end. Unlike Kafka, it keeps those
@@ -368,10 +283,11 @@ bool ProducerRecovery::follows_sidecar() const {
 /// The log has no batch, and starts at its log start offset. Leaves in the replay the producers
 /// that were saved for that offset. Returns whether they need a new snapshot there.
 ///
-/// The replayed state is preferred, because it has the append times and the later expiries. It is
+/// The replayed state is preferred, because it has the append times. It is
 /// right only if no batch is missing between its end and the log start offset. The running log, or
 /// a sidecar or snapshot that was saved with that start offset, shows this.
 Result<bool> ProducerRecovery::keep_producers_at_log_start() {
+  ONCELOG_ASSERT(plan_.segments_kept == 0);
   const Offset start = plan_.log_start;
   replay_.set_live_base(start);
   std::optional<ProducerList> saved;
@@ -390,7 +306,7 @@ Result<bool> ProducerRecovery::keep_producers_at_log_start() {
   sidecar_use_ = SidecarUse::kNever;
   sidecar_adopted_ = false;
   plan_.report.snapshot_used = saved ? start : kNoOffset;
-  if (saved) adopt(*saved, start, file_name(FileKind::kSnapshot, start));
+  if (saved) adopt(*saved, start, false);
   return false;
 }
 
@@ -413,26 +329,24 @@ Status ProducerRecovery::settle_rebuilt_transactions() {
 }
 
 Status ProducerRecovery::finish() {
+  ONCELOG_ASSERT(plan_.segments_kept <= plan_.segments.size());
+  ONCELOG_ASSERT(!plan_.reset_to_log_start || plan_.log_end == plan_.log_start);
   if (!plan_.splits.empty()) choose_state_snapshots();  // there are new base offsets
   RecoveryReport& report = plan_.report;
   report.sidecar_used = at_checkpoint();
-  plan_.sidecar_spares = !may_retry_.empty();
   bool needs_snapshot = false;
   if (plan_.segments_kept == 0 && !plan_.read_only) {
     ONCELOG_TRY_ASSIGN(needs_snapshot, keep_producers_at_log_start());
   }
   ONCELOG_TRY(choose_snapshots());
-  ONCELOG_TRY_ASSIGN(const std::optional<Sidecar> renamed, read_renamed_sidecar());
-  if (renamed) restore_from_renamed_sidecar(*renamed);
+  ONCELOG_TRY(restore_from_renamed_sidecar());
   ONCELOG_TRY(settle_rebuilt_transactions());
   plan_.producers = replay_.take_state();
   recent_batches_.truncate(plan_.log_end);
   plan_.producers.recent_batches() = std::move(recent_batches_);
   plan_.producers.txns().on_log_start(plan_.log_start);
   plan_.producers.set_map_end(plan_.log_end);
-  estimate_append_times();
-  repeat_expiry_before_truncation(renamed);
-  expire_unless_replayed();
+  date_and_expire();
   if (needs_snapshot)
     plan_.new_snapshots[plan_.log_start] = encode_producer_snapshot(plan_.producers);
   const bool from_the_start =

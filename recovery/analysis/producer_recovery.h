@@ -1,8 +1,27 @@
 // Recovers producer state from the sidecar, snapshots and the scanned batches, and decides which
 // snapshot files are kept or rebuilt. Expires the producers that were already idle.
 //
+// Two rules let the expiry be inexact.
+//
+// RULE A  A batch is acknowledged as a duplicate only if it has the original's records.
+//   A program can use a producer id, epoch and sequence again for new records. The log therefore
+//   reads the original when such a batch arrives, and refuses the batch if they differ
+//   (txn/log/append/duplicate_checker.h). Remembering a producer for too long then causes an error
+//   instead of a loss, unless the original is gone.
+//
+// RULE B  No producer expires early, and one may be remembered late.
+//   A producer that is forgotten early has its retry stored twice. Only the sidecar has the time of
+//   each producer's last append, so a producer with a replayed batch or marker, or without a time,
+//   gets the current time. The others keep theirs, so that a program that is always killed still
+//   forgets its old producers. After a clean close, an open expires producers by the clock. After a
+//   crash, a producer may still have to retry, however long the log was down. That open therefore
+//   measures against the newest stored time, or the clock if that is earlier. A maintenance store
+//   expires nobody, but its clean close hides a crash from the next open, so it gives every
+//   producer of an unclean log the current time.
+//
 // An open, a reload and a copy rebuild the state here. A truncation and an upload use rewind.h. All
-// of them start from a saved state and replay the later batches, and two rules keep them right.
+// of them start from a saved state and replay the later batches, and two more rules keep them
+// right.
 //
 // RULE 1  One function decides whether a rebuilt transaction is open: `settle_transactions`.
 //   Compaction removes an ended transaction's records and then its marker, but does not rewrite
@@ -31,8 +50,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <unordered_map>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -78,19 +95,13 @@ class ProducerRecovery {
   void choose_state_snapshots();
   Result<std::optional<ProducerList>> load_snapshot(Offset offset);
   void adopt_sidecar_up_to(Offset offset);
-  void adopt(const ProducerList& saved, Offset offset, std::string file);
+  void adopt(const ProducerList& saved, Offset offset, bool is_sidecar);
   Status choose_snapshots();
   bool follows_sidecar() const;
   Result<bool> keep_producers_at_log_start();
   Status settle_rebuilt_transactions();
-  TimestampMs written_ms(const SegmentPlan& segment) const;
-  void estimate_append_times();
-  Offset last_append_offset(const KnownProducer& producer) const;
-  Result<std::optional<Sidecar>> read_renamed_sidecar() const;
-  void restore_from_renamed_sidecar(const Sidecar& renamed);
-  void repeat_expiry_before_truncation(const std::optional<Sidecar>& renamed);
-  void inherit_expiry(const Sidecar& before);
-  void expire_unless_replayed();
+  Status restore_from_renamed_sidecar();
+  void date_and_expire();
 
   FileSystem& files_;
   RecoveryPlan& plan_;
@@ -101,14 +112,10 @@ class ProducerRecovery {
   std::size_t next_snapshot_ = 0;
   std::set<Offset> bad_snapshots_;
   RecentBatches recent_batches_;
-  std::unordered_map<ProducerId, Offset> last_markers_;  // of the whole replay
-  // The state that was adopted last, and what the replay has found since.
-  std::string saved_file_;
-  Offset saved_offset_ = 0;
-  std::unordered_set<ProducerId> may_retry_;  // by the sidecar
-  bool lacks_batches_ = false;                // an offset gap may hide batches
+  TimestampMs newest_stored_ms_ = kNoTimestamp;  // of the append times in the sidecar
+  // What the replay has found since it last adopted a state.
+  bool lacks_batches_ = false;  // an offset gap may hide batches
   Offset next_offset_ = kNoOffset;
-  TimestampMs segment_ms_ = kNoTimestamp;        // see `written_ms`
   Offset segment_base_ = 0;                      // of the segment being scanned
   std::pair<Offset, std::int64_t> hashed_from_;  // a base offset and a position
 };

@@ -151,7 +151,7 @@ void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
       const std::optional<ProducerEntry> replayed = state_.find(producer_id);
       combined.emplace(producer_id, replayed ? completed(entry, *replayed) : entry);
     }
-    // The snapshot's writer has judged the time of the last append, which is only estimated here.
+    // The snapshot's writer has judged the time of the last append, which is unknown here.
     const ExpiryRule rule(options_.now_ms, options_.producers);
     for (const auto& [producer_id, entry] : state_.producers()) {
       if (!rule.has_expired(entry.has_open_txn(), entry.last_timestamp, kNoTimestamp))
@@ -162,8 +162,7 @@ void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
   state_.set_map_end(offset);
 }
 
-void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
-                 TimestampMs append_ms) {
+void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
   if (!batch.header.has_producer()) {
     state_.set_map_end(batch.header.next_offset());
     return;
@@ -179,7 +178,7 @@ void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
     note("offset " + std::to_string(batch.header.base_offset) +
          ": control record cannot be read and has no effect: " + marker.error().message);
   }
-  const ProducerState::Applied applied = state_.replay(input, append_ms);
+  const ProducerState::Applied applied = state_.replay(input);
   note_live(batch.header);
   for (const ProducerState::Applied::Aborted& entry : applied.aborted) {
     aborted.push_back({entry.txn.producer_id, entry.txn.first_offset, entry.txn.last_offset,

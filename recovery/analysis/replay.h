@@ -55,8 +55,7 @@ class Replay {
   void set_live_base(Offset base) { live_base_ = base; }
   Offset live_base() const { return live_base_; }
   /// Replays the next batch, and appends the transactions that it aborts to `aborted`.
-  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
-           TimestampMs append_ms = kNoTimestamp);
+  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted);
   /// Makes the producer's open transaction begin at `first_offset`, or ends it if that is -1.
   void restart_transaction(ProducerId producer_id, Offset first_offset);
   /// The first replayed batch of an open transaction from `live_base` on, or -1 if there is none.

@@ -29,12 +29,12 @@
 #include <optional>
 #include <span>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/rebuilt_transactions.h"
-#include "recovery/analysis/removed_batches.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
 #include "recovery/plan/deleted_gap.h"
@@ -49,8 +49,7 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kHeaderScanChunkBytes = 4096;
-/// Reading more removed segments would cost more than the further save that an expired producer
-/// needs.
+/// A truncation reads at most this much of the later segments to look for markers.
 constexpr std::int64_t kRemovedScanBytesMax = 1 << 20;
 
 /// Whether the snapshot at `offset` has every producer that is known to have written below it. A
@@ -111,14 +110,16 @@ class Rewinder {
   Result<bool> is_fault_removed(VerifiedReader& reader) const;
   std::optional<LeaderEpoch> listed_epoch(const BatchHeader& header) const;
   bool has_other_epoch(const BatchHeader& header) const;
-  bool read_other_removed(std::int64_t bytes_max);
+  void note_removed(const BatchHeader& header);
+  bool has_marker_of(ProducerId id) const { return removed_markers_.contains(id); }
+  bool read_other_removed();
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
   using Searched = std::unordered_map<ProducerId, OngoingTxn*>;
   Status find_first_batches(std::span<OngoingTxn> txns) const;
   Result<bool> search_segment(const SidecarSegment& segment, Searched& searched) const;
-  Result<ProducerState> finish_producers(bool knows_removed);
+  Result<ProducerState> finish_producers();
   Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
   SegmentBuildOptions index_options() const {
@@ -139,7 +140,7 @@ class Rewinder {
   std::optional<SegmentBuild> build_;  // of the segment being scanned
   std::vector<AbortedTxn> aborted_;    // likewise
   Offset last_scanned_ = kNoOffset;    // the last segment of which all headers were read
-  RemovedBatches removed_{source_.state.producers};  // by those headers
+  std::unordered_set<ProducerId> removed_markers_;  // their producers, by those headers
 };
 
 Result<RewoundLog> Rewinder::run() {
@@ -217,7 +218,7 @@ Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
       return true;
     }
     if (batch->header.last_offset() >= offset_) {
-      removed_.add(batch->header);
+      note_removed(batch->header);
     } else if (batch->header.is_control()) {
       SegmentScanner whole(*file, {.begin = batch->position,
                                    .end = batch->end(),
@@ -302,13 +303,18 @@ bool Rewinder::has_other_epoch(const BatchHeader& header) const {
   return epoch != kNoLeaderEpoch && listed_epoch(header).value_or(epoch) != epoch;
 }
 
-/// Returns whether every removed batch has been read. Gives up before it exceeds `bytes_max`.
-bool Rewinder::read_other_removed(std::int64_t bytes_max) {
+void Rewinder::note_removed(const BatchHeader& header) {
+  if (header.is_control()) removed_markers_.insert(header.producer_id);
+}
+
+/// Returns whether every removed batch has been read.
+bool Rewinder::read_other_removed() {
+  std::int64_t bytes_left = kRemovedScanBytesMax;
   if (source_.has_later_batches) return false;
   for (const SidecarSegment& segment : summaries_up_to(source_.state, INT64_MAX)) {
     if (segment.base_offset <= last_scanned_ || segment.last_offset < offset_) continue;
-    bytes_max -= segment.size;
-    if (bytes_max < 0) return false;
+    bytes_left -= segment.size;
+    if (bytes_left < 0) return false;
     const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
     if (!file.ok()) return false;
     VerifiedReader reader(**file, segment,
@@ -318,7 +324,7 @@ bool Rewinder::read_other_removed(std::int64_t bytes_max) {
       if (!next.ok() || reader.fault()) return false;
       const std::optional<ScannedBatch>& batch = *next;
       if (!batch) break;
-      if (batch->header.last_offset() >= offset_) removed_.add(batch->header);
+      if (batch->header.last_offset() >= offset_) note_removed(batch->header);
     }
     last_scanned_ = segment.base_offset;
   }
@@ -399,7 +405,8 @@ Result<bool> Rewinder::search_segment(const SidecarSegment& segment, Searched& s
 }
 
 /// Completes the replayed producers with what the log knew before the truncation.
-Result<ProducerState> Rewinder::finish_producers(bool knows_removed) {
+Result<ProducerState> Rewinder::finish_producers() {
+  const bool knows_removed = read_other_removed();
   const ProducerList& known = source_.state.producers;
   const Offset first_base = segments_.front().base_offset;
   const Offset end = build_->next_offset();
@@ -407,9 +414,7 @@ Result<ProducerState> Rewinder::finish_producers(bool knows_removed) {
   if (const Offset start = std::min(source_.state.log_start, offset_); end < start)
     replay_->set_live_base(start);
   const std::vector<OngoingTxn> known_open = open_transactions_of(known);
-  const auto keeps_markers = [&](ProducerId id) {
-    return knows_removed && !removed_.has_marker_of(id);
-  };
+  const auto keeps_markers = [&](ProducerId id) { return knows_removed && !has_marker_of(id); };
   const RebuiltLog log{.directory = source_.directory,
                        .options = options_,
                        .first_base = first_base,
@@ -424,14 +429,7 @@ Result<ProducerState> Rewinder::finish_producers(bool knows_removed) {
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(known, producers);
   restore_deleted_producers(known, first_base, end, keeps_markers, producers);
-
-  std::vector<ProducerId> reused = removed_.possibly_reused(producers);
-  if (!reused.empty() && !knows_removed) read_other_removed(INT64_MAX);
-  std::erase_if(reused,
-                [&](ProducerId id) { return !removed_.restarts_after(id, *producers.find(id)); });
-  producers.inherit_expiry([&](ProducerId id) {
-    return std::ranges::binary_search(reused, id) ? std::nullopt : find_producer(known, id);
-  });
+  producers.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); });
   return producers;
 }
 
@@ -457,8 +455,6 @@ Result<std::unique_ptr<TxnIndex>> Rewinder::stored_aborts_below(Offset end) cons
 Result<RewoundLog> Rewinder::finish() {
   const Offset end = build_->next_offset();
   RewoundLog out;
-  const bool knows_removed = read_other_removed(kRemovedScanBytesMax);
-  out.may_remove_expired = removed_.has_expired_producer() || !knows_removed;
   out.offset_index = build_->take_offset_index();
   out.time_index = build_->take_time_index();
   out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);
@@ -472,7 +468,7 @@ Result<RewoundLog> Rewinder::finish() {
   set_aborted(replayed, *out.txn_index);
   if (stored->size() >= aborted_.size() && !matches_aborted(replayed, *stored))
     out.txn_index = std::move(stored);
-  ONCELOG_TRY_ASSIGN(const ProducerState producers, finish_producers(knows_removed));
+  ONCELOG_TRY_ASSIGN(const ProducerState producers, finish_producers());
 
   Sidecar& state = out.state;
   state.log_start = source_.state.log_start;

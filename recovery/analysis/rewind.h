@@ -40,8 +40,6 @@ struct RewoundLog {
   std::unique_ptr<OffsetIndex> offset_index;
   std::unique_ptr<TimeIndex> time_index;
   std::unique_ptr<TxnIndex> txn_index;
-  /// False if every removed batch was read, and the source still knows its producer.
-  bool may_remove_expired = true;
 };
 
 /// Returns the log without the batches that end at or after `offset`. Errors: I/O errors; kDamaged

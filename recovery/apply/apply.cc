@@ -428,8 +428,6 @@ Result<bool> PlanExecutor::is_on(std::uint64_t device) const {
 }
 
 /// Checkpoints are appended to it, so a killed process may have left its last record unsynced.
-/// That includes a torn record: it has overwritten the producers' append times, which a power loss
-/// would bring back.
 Status PlanExecutor::sync_sidecar() {
   if (!plan_.sidecar.was_appended_to) return {};
   const auto file = files_.open(path_of(std::string(kSidecarFile)), OpenMode::kRead);

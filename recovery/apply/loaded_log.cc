@@ -77,8 +77,7 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
                        !plan.removes_sidecar &&
                        !is_active_unlisted(*plan.sidecar.sidecar, out.segments.back());
   if (out.sidecar_covers) out.unsaved_bytes = plan.report.bytes_scanned;
-  out.sidecar_spares = out.sidecar_covers && plan.sidecar_spares;
-  out.has_interim_sidecar = plan.sidecar.before_truncation.has_value();
+  out.has_unsaved_times = plan.has_unsaved_times;
   out.stored_sidecar = plan.stored_sidecar;
   if (!out.sidecar_covers) out.stored_sidecar.bytes = 0;
   out.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();

@@ -175,7 +175,6 @@ class JournalReplayer {
   std::uint64_t durable_sequence_ = 0;           // its last frame that is known to be durable
   std::set<TopicPartition> orphaned_;            // its vanished logs with live entries
   std::unique_ptr<FileSystemSync> file_system_;  // null: files are synced individually
-  TimestampMs written_ms_ = 0;                   // see ReplayedLog
   JournalReplay out_;
 };
 
@@ -411,8 +410,6 @@ Status JournalReplayer::replay(JournalNumber number) {
   Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadDirect);
   if (!file.ok())
     return file.error().code == ErrorCode::kNotFound ? note_if_lost(number) : file.status();
-  const Result<FileStat> stat = (*file)->stat();
-  written_ms_ = std::max(written_ms_, stat.ok() ? stat->modified_ms : INT64_MAX);
   ONCELOG_TRY_ASSIGN(JournalReader reader, open_reader(*file));
   if (options_.may_sync_file_system && !out_.found) {
     // If the error lasts, the individual syncs report it.
@@ -468,8 +465,7 @@ Result<JournalReplay> JournalReplayer::finish() {
   for (const JournalTarget* target : targets_) {
     out_.bytes_written += target->bytes_written();
     if (target->is_skipped()) continue;
-    ReplayedLog& log = out_.logs.emplace_back(target->result());
-    log.written_ms = std::max(log.written_ms, written_ms_);
+    out_.logs.push_back(target->result());
   }
   return std::move(out_);
 }

@@ -44,12 +44,7 @@ struct ReplayedLog {
   std::optional<DamageFinding> set_aside;
   /// The written entries continue the log's recovery point without a gap up to this offset.
   Offset contiguous_end = 0;
-  /// The latest modification time that the journals and the written segments had before the replay.
-  TimestampMs written_ms = 0;
   ExtendedSegment extended = {};  ///< the last one, if any
-  /// The end of the written entries. Unlike `durable_end`, it includes deleted records.
-  Offset written_end = 0;
-  Offset written_base = INT64_MAX;  ///< of the first segment that was written
 };
 
 /// Adds a log's `ReplayedLog::durable_end` to its checkpoints. A clean shutdown saves the log end

@@ -384,8 +384,6 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
     ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
     segment.device = stat.device;
     segment.size_before = stat.size;
-    result_.written_base = std::min(result_.written_base, place->first);
-    if (stat.size > 0) result_.written_ms = std::max(result_.written_ms, stat.modified_ms);
     if (files_to_hold_-- > 0) segment.file = file;
   }
   if (const std::span<const JournalEntry> rest = run.subspan(on_device); !rest.empty()) {
@@ -398,7 +396,6 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
   bytes_written_ += segment.end - run.front().position;
   if (decode_header(run.front().batches).value().base_offset <= result_.contiguous_end)
     result_.contiguous_end = std::max(result_.contiguous_end, run.back().end_offset);
-  result_.written_end = std::max(result_.written_end, run.back().end_offset);
   if (!is_below_log_start(run.back()))
     result_.durable_end = std::max(result_.durable_end, run.back().end_offset);
   return {};

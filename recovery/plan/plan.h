@@ -21,8 +21,7 @@ namespace oncelog {
 struct SegmentPlan {
   SegmentFiles files;  ///< names as they are before `apply`
   OpenSegment open;
-  std::uint64_t device = 0;     ///< FileStat::device of the .log
-  TimestampMs modified_ms = 0;  ///< of the .log; 0 if unknown
+  std::uint64_t device = 0;  ///< FileStat::device of the .log
   SidecarSegment summary;
   Offset next_offset = 0;
   bool has_hole = false;             ///< corruption was skipped; only in a read-only log
@@ -83,7 +82,7 @@ struct RecoveryPlan {
   bool reset_to_log_start = false;  ///< the log ends below its start and restarts empty there
   bool lowers_floor = false;        ///< the log will end below its durable floor
   bool removes_sidecar = false;     ///< it would not describe the recovered log
-  bool sidecar_spares = false;      ///< see LoadedLog
+  bool has_unsaved_times = false;   ///< see LoadedLog
   std::optional<Error> refusal;     ///< the configured policy forbids opening the log
   bool read_only = false;
   std::vector<DamagedRange> damaged;
@@ -113,11 +112,6 @@ struct RecoveryPlan {
   RecoveryReport report;
 
   std::string path_of(const std::string& name) const { return directory + '/' + name; }
-  /// The modification time of a file before it was copied. `modified_ms` is its present one.
-  TimestampMs original_modified_ms(const std::string& name, TimestampMs modified_ms) const {
-    return options.source_modified_ms ? options.source_modified_ms(name).value_or(modified_ms)
-                                      : modified_ms;
-  }
   /// Whether the batch ends below the checkpointed log start offset. The leader epoch history does
   /// not cover such a batch, so the next one may have a lower epoch or none.
   bool is_deleted(const BatchHeader& header) const {

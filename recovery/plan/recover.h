@@ -36,25 +36,31 @@
 
 namespace oncelog {
 
+/// Decides what a load does about idle producers; see rule B in producer_recovery.h.
+enum class LoadPurpose : std::uint8_t {
+  kOpen,
+  kMaintenance,  ///< by an offline tool, which does not know producer.id.expiration.ms
+  kReload,       ///< of a running log, whose producers expire periodically
+};
+
 struct RecoverOptions {
   OnDamage on_damage = OnDamage::kFail;
   OnHoledTail on_holed_tail = OnHoledTail::kCut;
   std::int64_t index_interval_bytes = 4096;
   std::int64_t segment_index_bytes = 10485760;
   ProducerStateOptions producers;
-  bool hashes_batches = false;    ///< add the scanned batches to the sidecar's RecentBatches
-  TimestampMs now_ms = 0;         ///< see ReplayOptions
-  Clock* clock = nullptr;         ///< times the phases; if null, all durations are 0
-  bool sole_writer = false;       ///< see LogOptions
-  bool expires_producers = true;  ///< at `now_ms`, except those whose batches are replayed
-  bool is_compacted = false;      ///< by the log's settings
-  bool is_tiered = false;         ///< likewise
+  bool hashes_batches = false;  ///< add the scanned batches to the sidecar's RecentBatches
+  TimestampMs now_ms = 0;       ///< see ReplayOptions
+  Clock* clock = nullptr;       ///< times the phases; if null, all durations are 0
+  bool sole_writer = false;     ///< see LogOptions
+  LoadPurpose purpose = LoadPurpose::kOpen;
+  bool was_closed_cleanly = false;  ///< by this store, so that no marker shows it
+  bool is_compacted = false;        ///< by the log's settings
+  bool is_tiered = false;           ///< likewise
   // What a running log knows and its files may not show, for a reload or a copy.
   std::vector<OngoingTxn> known_open = {};  ///< at the end of the files, or later
   bool are_others_ended = false;            ///< no marker will come for another transaction
   Offset complete_end = 0;                  ///< the files lack no batch below this offset
-  /// For a copy: the modification time that a file has in the source, if it is still there.
-  std::function<std::optional<TimestampMs>(const std::string& name)> source_modified_ms = nullptr;
 };
 
 /// A segment file that the journal's replay has made longer.
@@ -79,10 +85,7 @@ struct CheckpointedState {
   bool in_use = false;       ///< for offline readers: another process has the data directory open
   /// The segments below this offset are not read, but renamed to oncelog-damaged-*.
   Offset set_aside_below = 0;
-  std::optional<TimestampMs> journal_ms = {};  ///< see ReplayedLog::written_ms
-  ExtendedSegment journal_extended = {};       ///< see ReplayedLog::extended
-  Offset journal_written_end = 0;              ///< see ReplayedLog::written_end
-  Offset journal_written_base = 0;             ///< see ReplayedLog::written_base
+  ExtendedSegment journal_extended = {};  ///< see ReplayedLog::extended
 };
 
 struct LoadedSegment {
@@ -111,9 +114,8 @@ struct LoadedLog {
   std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the sidecar's window W, if trusted
   /// The sidecar is trusted and kept, no other writer opened the log, and appends need no new one.
   bool sidecar_covers = false;
-  bool sidecar_spares = false;  ///< some producers, from expiry at an open
-  /// A truncation left it. It describes offsets that new batches may reuse, so it must be replaced.
-  bool has_interim_sidecar = false;
+  /// Some producers got the current time. Unless that is saved, each crash renews them again.
+  bool has_unsaved_times = false;
   std::int64_t unsaved_bytes = 0;  ///< that the next recovery would scan again with that sidecar
   StoredSidecar stored_sidecar;
   bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan

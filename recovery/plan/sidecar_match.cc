@@ -418,10 +418,8 @@ Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& direc
   if (file.ok()) {
     out.sidecar = std::move(file->sidecar);
     out.stored = file->stored;
-    const bool is_torn = std::ssize(*bytes) > out.stored.bytes + out.stored.times_bytes;
-    out.was_appended_to = out.stored.state_bytes > 0 || is_torn;
+    out.was_appended_to = out.stored.state_bytes > 0 || file->has_invalid_end;
     out.entries = std::move(file->entries);
-    out.before_truncation = std::move(file->before_truncation);
   } else if (is_unknown_version(file.error())) {
     out.has_unknown_version = true;
     out.notes.emplace_back("oncelog.sidecar has an unknown version and is ignored");

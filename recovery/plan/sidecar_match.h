@@ -46,9 +46,8 @@ struct SidecarFindings {
   StoredSidecar stored;
   /// The file has grown since it was last replaced, by checkpoints or by a torn one.
   bool was_appended_to = false;
-  IndexBytes entries;                        ///< see SidecarFile
-  std::optional<Sidecar> before_truncation;  ///< likewise
-  bool has_unknown_version = false;          ///< so it is ignored, and rebuilt
+  IndexBytes entries;                ///< see SidecarFile
+  bool has_unknown_version = false;  ///< so it is ignored, and rebuilt
 
   /// The offset below which the sidecar proves all data durable; 0 without a trusted sidecar.
   Offset floor() const;

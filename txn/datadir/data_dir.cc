@@ -314,9 +314,6 @@ CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) con
   checkpointed.protects_high_watermark = options_.maintenance;
   if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
     add_journal_end(checkpointed, replayed->second.durable_end);
-    if (replayed->second.written_ms > 0) checkpointed.journal_ms = replayed->second.written_ms;
-    checkpointed.journal_written_end = replayed->second.written_end;
-    checkpointed.journal_written_base = replayed->second.written_base;
     checkpointed.journal_extended = replayed->second.extended;
     checkpointed.journal_note = replayed->second.note;
   }

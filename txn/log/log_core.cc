@@ -40,7 +40,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       settings_(context()),
       writer_(context()),
       roller_(context(), derived_files_, sidecar_, writer_),
-      appender_(context(), derived_files_, sidecar_, writer_, roller_,
+      appender_(context(), derived_files_, sidecar_, writer_, roller_, reader_,
                 [this] {
                   if (CheckpointScheduler* const saves = checkpoints()) saves->save_with_tail();
                 }),
@@ -115,7 +115,6 @@ Status LogCore::install(LoadedLog loaded) {
   appender_.load({file, active.summary.size, loaded.log_end, std::move(journal)},
                  std::move(loaded.producers));
   sidecar_.on_load(loaded.unsaved_bytes);
-  if (loaded.sidecar_spares) sidecar_.mark_sparing();
   sidecar_.set_end_offset(segments_.data_end());
   writer_.publish();
   if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)
@@ -311,23 +310,17 @@ void LogCore::require_verification() {
 std::size_t LogCore::expire(std::optional<std::size_t> bucket) {
   const std::size_t count = writer_.producers().expire(env_.clock->wall_ms(), bucket);
   if (count > 0) {
-    checkpoint_scheduler_.on_producers_expired();
+    sidecar_.mark_stale();
     timer_.wake();
   }
   return count;
 }
 
-/// The producers have expired even if the save fails, as on a full disk. It is reported as an event
-/// and retried.
-Task<Result<std::size_t>> LogCore::expire_and_save() {
+Task<Result<std::size_t>> LogCore::expire_when_open() {
   // A reload replaces the table, which would undo the expiry.
   if (lifecycle_.is(LogPhase::kReloading)) std::ignore = co_await gate_.until_resumed();
   ONCELOG_CO_TRY(lifecycle_.check_open());
-  const std::size_t count = expire(std::nullopt);
-  if (!checkpoint_scheduler_.has_unsaved_expiry() || !check_writable_now().ok()) co_return count;
-  std::ignore =
-      co_await completion([&](const Done& done) { checkpoint_scheduler_.save_for_expiry(done); });
-  co_return count;
+  co_return expire(std::nullopt);
 }
 
 void LogCore::expire_producers_from(std::size_t bucket) {

@@ -231,9 +231,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                                                Sequence sequence, int transaction_version);
   /// Called if the store has a transaction coordinator. The opening thread may call it too.
   void require_verification();
-  /// Also waits for the save that makes the expiry last.
   void expire_producers(std::function<void(Result<std::size_t>)> done) {
-    tasks_.start(expire_and_save(), std::move(done));
+    tasks_.start(expire_when_open(), std::move(done));
   }
   /// Visits one bucket of the table per message, so that appends are not delayed.
   void expire_producers_from(std::size_t bucket);
@@ -315,7 +314,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
   std::size_t expire(std::optional<std::size_t> bucket);
-  Task<Result<std::size_t>> expire_and_save();
+  Task<Result<std::size_t>> expire_when_open();
   Task<Status> reconfigure(SettingsChange change);
   Task<Status> store_settings(const LogSettings& settings, const LogOptions& options);
   bool has_unsaved_settings() const;

@@ -24,6 +24,7 @@ constexpr std::int64_t kReloadRetryNs = 500'000'000;
 RecoverOptions reload_options_of(const LogOptions& options, TimestampMs now_ms) {
   RecoverOptions recover = recover_options_of(options);
   recover.now_ms = now_ms;
+  recover.purpose = LoadPurpose::kReload;
   recover.on_damage = OnDamage::kFail;
   return recover;
 }

@@ -9,8 +9,7 @@
 // prevents rewinding the sidecar by one gap, the sidecar has only its temporary name while the
 // segments change. With `sole_writer`, that distinguishes the gaps of compaction from a log that
 // has lost both batches and its sidecar. Recovery, `repair` and failed saves therefore keep the
-// file, until a new sidecar is renamed from it. Its contents show which producers had expired, and
-// those of deleted segments.
+// file, until a new sidecar is renamed from it. It also has the producers of deleted segments.
 //
 // A log that ends below its start offset restarts empty there. Its producers are saved in a
 // snapshot at that offset before the last segment is emptied.
@@ -21,9 +20,9 @@
 #include <functional>
 
 #include "index/producer_snapshot.h"
-#include "index/sidecar_file.h"
 #include "recovery/analysis/rewind.h"
 #include "recovery/inspect/table_marks.h"
+#include "storage/base/assert.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
@@ -51,6 +50,7 @@ Status save_summaries_if_damaged(const Status& outcome, FileSystem& files,
 }
 
 Status Truncation::plan_rewind(FileSystem& files) {
+  ONCELOG_ASSERT(kind() == TruncationTarget::Kind::kSuffix && request_.indexes != nullptr);
   const Sidecar& before = request_.state;
   Result<RewoundLog> rewound =
       rewind_log(files, rewind_source_of(request_), offset(), request_.options);
@@ -63,7 +63,6 @@ Status Truncation::plan_rewind(FileSystem& files) {
   ONCELOG_TRY(save_summaries_if_damaged(rewound.status(), files, request_.directory, before));
   ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
   result_ = std::move(log.state);
-  may_remove_expired_ = log.may_remove_expired;
   result_->log_start = std::min(before.log_start, offset());
   indexes_ = take_rewound_indexes(log);
   // A log that ends below its start offset has only deleted records, and recovery restarts it.
@@ -78,6 +77,7 @@ Status Truncation::plan_rewind(FileSystem& files) {
 }
 
 void Truncation::plan_restart() {
+  ONCELOG_ASSERT(!rewinds_sidecar_ && bases_after_gaps_.empty());
   result_ = Sidecar();
   result_->active.unsynced_bytes_max = request_.state.active.unsynced_bytes_max;
   result_->active.segment.base_offset = result_->active.offset = offset();
@@ -88,6 +88,7 @@ void Truncation::plan_restart() {
 
 Status Truncation::plan(FileSystem& files) {
   if (result_) return {};
+  ONCELOG_ASSERT(offset() >= 0 && !are_files_changed_);
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(request_.directory));
   has_table_ = TableMarks::among(entries).has_table();
   if (!restarts()) ONCELOG_TRY(plan_rewind(files));
@@ -95,6 +96,7 @@ Status Truncation::plan(FileSystem& files) {
   const Sidecar& before = request_.state;
   const Offset base = result_->active.segment.base_offset;
   const Offset end = result_->active.offset;
+  ONCELOG_ASSERT(base <= end && end <= offset() && result_->log_start <= offset());
   // It is never raised, because it first applies to the old files. It stays below the end, or a
   // roll there would put the segment below it before its indexes are saved.
   result_->active.recovery_point = std::min(before.active.recovery_point, std::max(base, end - 1));
@@ -116,6 +118,7 @@ Status Truncation::plan(FileSystem& files) {
 
 /// A follower's truncation above the high watermark removes nothing that a table has restored.
 Status Truncation::mark_for_table(FileSystem& files) const {
+  ONCELOG_ASSERT(result_ && has_table_);
   const Offset first = restarts() ? request_.state.log_start : result_->active.offset;
   const Offset end = std::min(request_.state.active.offset, request_.high_watermark);
   if (first >= end) return {};
@@ -153,6 +156,7 @@ std::optional<Offset> Truncation::entry_for(Offset log_start) const {
 }
 
 void Truncation::prepare_checkpoints(DataDir& data_dir) const {
+  ONCELOG_ASSERT(result_ && !has_unsaved_aborts());
   const TopicPartition& name = request_.name;
   data_dir.set_recovery_point(name, result_->active.recovery_point);
   if (!are_files_changed_) {
@@ -188,11 +192,10 @@ void Truncation::add_removals(const SidecarCheckpoint& end, FileUpdate& update) 
 
 FileUpdate Truncation::rewind_update(const Sidecar& state, const SegmentIndexes& indexes,
                                      TailReaders readers) const {
+  ONCELOG_ASSERT(rewinds_sidecar_ && state.active.offset >= result_->active.offset);
+  ONCELOG_ASSERT(state.active.recovery_point <= state.active.offset);
   FileUpdate update{request_.directory};
-  update.stages.emplace_back().push_back(
-      {std::string(kSidecarFile), may_remove_expired_
-                                      ? encode_interim_sidecar(state, request_.state)
-                                      : encode_sidecar(state)});
+  update.stages.emplace_back().push_back({std::string(kSidecarFile), encode_sidecar(state)});
   add_removals(state.active, update);
   // Recovery adds missing index entries past the checkpoint, but does not remove outdated ones.
   const SidecarSegment& last = state.active.segment;
@@ -204,7 +207,9 @@ FileUpdate Truncation::rewind_update(const Sidecar& state, const SegmentIndexes&
 }
 
 Status Truncation::truncate_to_last_gap(FileSystem& files) {
+  ONCELOG_ASSERT(has_gap() && !are_files_changed_);
   const Offset base = bases_after_gaps_.back();
+  ONCELOG_ASSERT(base > result_->active.segment.base_offset);
   Result<RewoundLog> rewound =
       rewind_to_segment(files, rewind_source_of(request_), base, request_.options);
   if (!rewound.ok() && rewound.error().code == ErrorCode::kDamaged) {
@@ -233,6 +238,7 @@ FileChange Truncation::epoch_file() const {
 }
 
 FileUpdate Truncation::file_update(TailReaders readers) const {
+  ONCELOG_ASSERT(is_ready_for_update());
   FileUpdate update{request_.directory};
   if (are_files_changed_) return update;
   if (rewinds_sidecar_) {
@@ -277,6 +283,7 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
 }
 
 bool Truncation::finish_checkpoints(DataDir& data_dir) const {
+  ONCELOG_ASSERT(is_ready_for_update());
   data_dir.set_log_start(request_.name, entry_for(result_->log_start).value_or(kNoOffset));
   // Until now, recovery needed it to accept the gaps among the removed batches.
   const bool had_gaps = data_dir.lower_gaps_end(request_.name, offset());
@@ -285,24 +292,21 @@ bool Truncation::finish_checkpoints(DataDir& data_dir) const {
 
 /// The snapshot at the log start offset has no append times, and may not have fitted on the disk.
 ProducerState Truncation::kept_producers() const {
-  const TimestampMs now_ms = request_.options.now_ms;
+  ONCELOG_ASSERT(ends_below_start());
   ProducerState kept =
       restore_producers(result_->producers, result_->log_start, request_.options.producers);
   kept.recent_batches() = result_->recent_batches;
   // A producer whose open transaction was removed has no known time.
-  kept.change_append_times([now_ms](const KnownProducer& producer) {
-    return producer.last_append_ms() == kNoTimestamp ? now_ms : producer.last_append_ms();
-  });
-  kept.expire(now_ms);
+  kept.renew(ProducerState::Renewed::kWithoutTime, request_.options.now_ms);
   return kept;
 }
 
 Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
+  ONCELOG_ASSERT(is_ready_for_update());
   const bool is_repeated = std::exchange(are_files_changed_, true);
-  // The segment is synced now, so the interim sidecar has served its purpose. The lower limit lets
+  // The segment is synced now, so the interim limit has served its purpose. The lower one lets
   // recovery detect more corruption.
-  if ((rewinds_sidecar_ && may_remove_expired_) ||
-      interim_unsynced_bytes() != result_->active.unsynced_bytes_max)
+  if (interim_unsynced_bytes() != result_->active.unsynced_bytes_max)
     ONCELOG_TRY(replace_file(files, request_.directory, std::string(kSidecarFile),
                              encode_sidecar(*result_)));
   CheckpointedState checkpointed;

@@ -94,6 +94,8 @@ class Truncation {
  private:
   Status plan_rewind(FileSystem& files);
   void plan_restart();
+  /// Whether the steps before `file_update` have succeeded.
+  bool is_ready_for_update() const { return result_ && !has_unsaved_aborts() && !has_gap(); }
   /// Whether only deleted records remain, so that the log restarts empty at its start offset.
   bool ends_below_start() const;
   ProducerState kept_producers() const;
@@ -110,13 +112,12 @@ class Truncation {
 
   Request request_;
   bool has_table_ = false;         // see table_marks.h
-  std::optional<Sidecar> result_;  // this and the next six are set by `plan`
+  std::optional<Sidecar> result_;  // this and the next five are set by `plan`
   SegmentIndexes indexes_;
   std::vector<Offset> removed_segments_;  // descending
   std::vector<Offset> removed_snapshots_;
   std::vector<Offset> bases_after_gaps_;  // of removed segments, ascending
   bool rewinds_sidecar_ = false;          // otherwise it is absent while the segments change
-  bool may_remove_expired_ = false;       // see RewoundLog
   bool are_files_changed_ = false;
 };
 

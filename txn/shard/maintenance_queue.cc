@@ -34,6 +34,11 @@ Executor& MaintenanceQueue::writeback_executor() {
   return start_once(writeback_executor_, kThreadsMax);
 }
 
+Executor& MaintenanceQueue::comparison_executor() {
+  constexpr std::size_t kThreadsMax = 2;
+  return start_once(comparison_executor_, kThreadsMax);
+}
+
 Executor& MaintenanceQueue::start_once(std::unique_ptr<ThreadExecutor>& own,
                                        std::size_t threads_max) {
   if (own) return *own;

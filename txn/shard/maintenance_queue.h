@@ -29,6 +29,8 @@ class MaintenanceQueue {
   Executor& tail_executor();
   /// For the writeback of tails, which only waits for the device.
   Executor& writeback_executor();
+  /// For reading the originals of retried batches. Few threads, because each decodes two batches.
+  Executor& comparison_executor();
   /// For all I/O of logs that are linked to another file system, which can stall by itself.
   Executor& linked_executor();
 
@@ -48,6 +50,7 @@ class MaintenanceQueue {
   std::unique_ptr<ThreadExecutor> flush_executor_;
   std::unique_ptr<ThreadExecutor> tail_executor_;
   std::unique_ptr<ThreadExecutor> writeback_executor_;
+  std::unique_ptr<ThreadExecutor> comparison_executor_;
   std::unique_ptr<ThreadExecutor> linked_executor_;
   std::deque<Turn> waiting_;
   bool has_turn_ = false;  // a turn is scheduled or in progress

@@ -671,9 +671,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   DataDir& data_dir = *log.location.data_dir;
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
-  // An offline tool does not know the broker's producer.id.expiration.ms, so it expires no
-  // producers.
-  options.expires_producers = !options_.maintenance;
+  options.purpose = options_.maintenance ? LoadPurpose::kMaintenance : LoadPurpose::kOpen;
+  options.was_closed_cleanly = log.core != nullptr && log.core->closed_clean();
   options.clock = environment_.clock;
   options.sole_writer = opening.options.sole_writer;
   ONCELOG_TRY(data_dir.reconcile(name));
@@ -748,12 +747,14 @@ Status LogOpener::load(Opening& opening) const {
   const std::int64_t wanted = opening.options.durability == Durability::kDurable
                                   ? opening.options.unsynced_bytes_max
                                   : kUnsyncedUnlimited;
-  const bool keeps_sidecar =
-      loaded.sidecar_covers && !loaded.has_interim_sidecar &&
-      (recorded == kUnsyncedUnlimited || (wanted >= 0 && wanted <= recorded));
+  const bool keeps_sidecar = loaded.sidecar_covers && (recorded == kUnsyncedUnlimited ||
+                                                       (wanted >= 0 && wanted <= recorded));
   const bool is_read_only = loaded.read_only;
-  // After a long scan, save the sidecar, so that recovery from another crash does not repeat it.
-  const bool saves_scan = !is_read_only && loaded.report.bytes_scanned >= kScannedBytesWorthSaving;
+  // The recovery from another crash should neither repeat a long scan, nor renew the same
+  // producers.
+  const bool saves_scan =
+      !is_read_only &&
+      (loaded.has_unsaved_times || loaded.report.bytes_scanned >= kScannedBytesWorthSaving);
   if (saves_scan) loaded.unsaved_bytes = 0;
 
   LogEnvironment environment = environment_;

@@ -113,6 +113,10 @@ class Log {
   /// offset order, once they have the requested durability. A rejected append stores nothing. If
   /// its error is one that Kafka's clients retry, the log acts as after `note_refusal`.
   ///
+  /// A client's batch with the sequences of one of its producer's last five is a duplicate if it
+  /// has the same keys, values and headers. The log reads the original to find out. That delays no
+  /// other append, so a duplicate can complete after appends that were made later.
+  ///
   /// Errors:
   /// - kCorruptBatch, kInvalidRecord: the batch or a record is malformed.
   /// - kInvalidRecord: a client's record for __consumer_offsets or __transaction_state is not one
@@ -122,7 +126,8 @@ class Log {
   /// - kMessageTooLarge: the batch exceeds max.message.bytes or a decoding limit.
   /// - kRecordListTooLarge: the append exceeds segment.bytes, and the origin is not kReplica.
   /// - kOutOfOrderSequence: the batch is neither the producer's next one nor a duplicate, or it
-  ///   would overtake a refused one.
+  ///   would overtake a refused one. If its sequences were used for other records, take a new
+  ///   epoch.
   /// - kInvalidProducerEpoch, kCoordinatorFenced: the producer or coordinator epoch is stale.
   /// - kInvalidTxnState: the guard is missing, or a non-transactional batch is inside a
   ///   transaction.
@@ -135,6 +140,7 @@ class Log {
   /// - kOffsetOutOfRange: the offset would overflow.
   /// - kBusy: the append queue of the log or the store is full. Or a failed write has dropped the
   ///   transaction's first batch since this one was verified; verify again before the retry.
+  ///   Or the original of a possible duplicate cannot be read at present.
   /// - kRemoteUnavailable: see `RemoteState::needs_restart` and `awaits_bucket`.
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
   /// The blocking form, which also waits for room in the queue.
@@ -281,8 +287,8 @@ class Log {
                           int transaction_version,
                           std::function<void(Result<VerificationToken>)> done);
   /// Expires the producers that have no open transaction, and whose last timestamp and last append
-  /// are both `producer_expiration_ms` old. Returns their number. Opening a log does the same.
-  /// If any has expired, it syncs the log and saves the sidecar, so that a crash revives none.
+  /// are both `producer_expiration_ms` old. Returns their number. A crash can bring them back
+  /// until the next expiry.
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to

@@ -17,7 +17,7 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
 }  // namespace
 
 void AckQueue::restart(Offset acked_end) {
-  ONCELOG_ASSERT(duplicates_.empty() && flushes_.empty());
+  ONCELOG_ASSERT(duplicates_.empty() && awaiting_write_.empty() && flushes_.empty());
   acked_end_ = acked_end;
 }
 
@@ -58,6 +58,8 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
     acknowledge(duplicate, watermarks, offsets.local_start);
   }
   // A callback may add to these lists, so remove each entry before calling it.
+  while (!awaiting_write_.empty() && awaiting_write_.begin()->first <= watermarks.written_end())
+    awaiting_write_.extract(awaiting_write_.begin()).mapped()({});
   for (std::size_t i = 0; i < flushes_.size();) {
     const bool needs_files = flushes_[i].kind == FlushKind::kSegments;
     if (flushes_[i].end > (needs_files ? watermarks.synced_end() : watermarks.durable_end())) {
@@ -73,11 +75,14 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
 void AckQueue::fail(AppendList& appends, const Error& error) {
   QueuedWrite* next = appends.take_all();
   const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
+  const std::multimap<Offset, Done> awaiting_write = std::exchange(awaiting_write_, {});
   const std::vector<Flush> flushes = std::exchange(flushes_, {});
   while (next != nullptr)
     op_of(*std::exchange(next, next->next_write)).complete(error);
   for (const auto& [end, duplicate] : duplicates)
     duplicate->complete(error);
+  for (const auto& [end, done] : awaiting_write)
+    done(error);
   for (const Flush& flush : flushes)
     flush.done(error);
 }

@@ -36,6 +36,8 @@ class AckQueue {
 
   /// Adds a retry of an earlier append.
   void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
+  /// Calls `done` once the batches below `end` can be read at Isolation::kLogEnd.
+  void when_written(Offset end, Done done) { awaiting_write_.emplace(end, std::move(done)); }
   void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
     flushes_.push_back({end, kind, std::move(done)});
   }
@@ -66,6 +68,7 @@ class AckQueue {
   Offset acked_end_;
   Offset remote_start_ = kUnlimited;
   std::multimap<Offset, AppendOp*> duplicates_;
+  std::multimap<Offset, Done> awaiting_write_;
   std::vector<Flush> flushes_;
 };
 

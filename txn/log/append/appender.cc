@@ -99,7 +99,8 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 }  // namespace
 
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-                   LogWriter& writer, SegmentRoller& roller, std::function<void()> on_early_write)
+                   LogWriter& writer, SegmentRoller& roller, const LogReader& reader,
+                   std::function<void()> on_early_write)
     : is_internal_(is_internal_topic(log.metadata.name().topic)),
       env_(log.env),
       metadata_(log.metadata),
@@ -112,7 +113,8 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       roller_(roller),
       last_append_ns_(env_.clock->monotonic_ns()),  // or the work of idle logs would delay a start
       gate_(log.gate),
-      on_early_write_(std::move(on_early_write)) {}
+      on_early_write_(std::move(on_early_write)),
+      duplicates_(log, writer, reader) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {
   const Result<FileStat> stat = end.file->stat();
@@ -334,10 +336,8 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   context.transaction_version = op.options.transaction_version;
   Result<ProducerDecision> decision = writer_.producers().check(op.input.batches, context);
   if (!decision.ok()) return refuse(op, std::move(decision).error());
-  if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
-    accept_duplicate(op, *duplicate);
-    return;
-  }
+  if (const auto* original = std::get_if<DuplicateBatch>(&*decision))
+    return duplicates_.add(op, *original);
   if (const Status order = check_overtaking(op); !order.ok()) return refuse(op, order.error());
   auto& update = std::get<ProducerUpdate>(*decision);
   for (const ProducerUpdate::Working& producer : update.producers)
@@ -353,21 +353,6 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
                          aborted.last_stable_offset});
     ++op.aborted;
   }
-}
-
-void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
-  op.end = duplicate.last_offset + 1;
-  op.result.first_offset = duplicate.first_offset;
-  op.result.last_offset = duplicate.last_offset;
-  op.result.duplicate = true;
-  if (metadata_.options().timestamp_type == TimestampType::kLogAppendTime) {
-    op.result.log_append_time = duplicate.timestamp;
-  }
-  if (op.durable && op.end > writer_.ends().durable_end())
-    writer_.segment_writer().request_durable();
-  writer_.acks().add_duplicate(op);
-  writer_.publish();
-  writer_.segment_writer().pump();
 }
 
 LeaderEpochCache Appender::epochs_after(const AppendOp& op, LeaderEpoch epoch_min) const {

@@ -21,6 +21,7 @@
 #include "index/producer_state.h"
 #include "storage/writer/segment_writer.h"
 #include "txn/log/append/append_op.h"
+#include "txn/log/append/duplicate_checker.h"
 #include "txn/log/append/leadership.h"
 #include "txn/log/append/log_writer.h"
 #include "txn/log/append/refused_sequences.h"
@@ -39,7 +40,8 @@ namespace oncelog {
 class Appender final : public SegmentWriter::Owner {
  public:
   Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-           LogWriter& writer, SegmentRoller& roller, std::function<void()> on_early_write);
+           LogWriter& writer, SegmentRoller& roller, const LogReader& reader,
+           std::function<void()> on_early_write);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
   void load(SegmentWriter::End end, ProducerState producers);
@@ -111,7 +113,6 @@ class Appender final : public SegmentWriter::Owner {
   bool is_queue_full(std::int64_t queued) const;
   void admit(AppendOp& op);
   void accept(AppendOp& op);
-  void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
   void add_epochs(const AppendOp& op);
   void store_accepted(AppendOp& op, std::int64_t bytes);
   Status check_overtaking(const AppendOp& op);
@@ -137,6 +138,7 @@ class Appender final : public SegmentWriter::Owner {
   RefusedSequences refused_{*env_.clock};
   LogGate& gate_;
   const std::function<void()> on_early_write_;
+  DuplicateChecker duplicates_;
 };
 
 }  // namespace oncelog

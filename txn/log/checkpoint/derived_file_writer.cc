@@ -40,8 +40,7 @@ FileChange sidecar_change(FileSystem& files, const std::string& directory, Sidec
   if (stored.bytes > 0) {
     // A hard-linked backup must not change, and nothing may follow the remains of a failed write.
     const Result<FileStat> found = files.stat(directory + '/' + name);
-    if (!found.ok() || found->link_count > 1 || found->size != stored.bytes + stored.times_bytes)
-      stored.bytes = 0;
+    if (!found.ok() || found->link_count > 1 || found->size != stored.bytes) stored.bytes = 0;
   }
   const OffsetIndex* const offsets = indexes == nullptr ? nullptr : indexes->offset.get();
   const TimeIndex* const times = indexes == nullptr ? nullptr : indexes->time.get();

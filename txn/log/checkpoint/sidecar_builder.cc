@@ -39,7 +39,7 @@ Sidecar SidecarBuilder::build() const {
 }
 
 void SidecarBuilder::on_save_started(Offset end) {
-  is_stale_ = spares_producers_ = false;
+  is_stale_ = false;
   started_bytes_ += std::exchange(bytes_since_save_, 0);
   end_offset_ = end;
 }

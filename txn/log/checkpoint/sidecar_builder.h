@@ -40,9 +40,6 @@ class SidecarBuilder {
 
   bool is_stale() const { return is_stale_; }
   void mark_stale() { is_stale_ = true; }
-  /// The newest sidecar spares producers from expiry, and a later save must end that.
-  bool spares_producers() const { return spares_producers_; }
-  void mark_sparing() { is_stale_ = spares_producers_ = true; }
   std::int64_t bytes_since_save() const { return bytes_since_save_; }
   void on_written(std::int64_t bytes) { bytes_since_save_ += bytes; }
   void on_save_started(Offset end);
@@ -85,7 +82,6 @@ class SidecarBuilder {
   std::int64_t saved_bytes_ = 0;
   Offset end_offset_ = 0;
   bool is_stale_ = false;
-  bool spares_producers_ = false;
   std::list<Swap> swaps_;
 };
 

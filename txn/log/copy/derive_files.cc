@@ -100,7 +100,7 @@ Status roll_to_source_end(FileSystem& files, LoadedLog& log, const SourceLog& so
 }
 
 /// The replay has found every producer in the copy's batches, including those that have expired,
-/// and has dated them by the new files.
+/// but not the times of their appends.
 void inherit_source_state(const SourceLog& source, const ProducerList& known, LoadedLog& log) {
   const auto has_not_grown = [&](ProducerId) { return source.producers_end <= source.log_end; };
   restore_deleted_producers(known, log.segments.front().summary.base_offset, log.log_end,

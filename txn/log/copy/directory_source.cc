@@ -138,7 +138,7 @@ class OldestFilesFirst final : public ForwardingFileSystem {
 RecoverOptions tool_options(FileSystem& files, const std::string& directory, TimestampMs now_ms) {
   RecoverOptions options = offline_recover_options(files, directory);
   options.now_ms = now_ms;
-  options.expires_producers = false;
+  options.purpose = LoadPurpose::kMaintenance;
   return options;
 }
 
@@ -149,10 +149,6 @@ RecoverOptions options_in_place_of_load(FileSystem& files, const std::string& di
   RecoverOptions options = tool_options(files, directory, now_ms);
   options.is_compacted =
       options.is_compacted || read_cleaner_checkpoint(files, directory).value_or(0) > 0;
-  options.source_modified_ms = [&files, directory](const std::string& name) {
-    const Result<FileStat> stat = files.stat(directory + '/' + name);
-    return stat.ok() ? std::optional(stat->modified_ms) : std::nullopt;
-  };
   return options;
 }
 

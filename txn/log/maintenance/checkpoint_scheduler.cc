@@ -6,13 +6,6 @@
 // 64 KiB and the scan is at most twice that save's size. Likewise, `ScanLimiter` counts a log only
 // once its scan is more than twice the size of a save.
 //
-// Producer expiry needs saves too. Batches show neither when they were appended nor that their
-// producer has expired, so a replay dates every producer by its segment's last write. An expired
-// one would return, and the next record with its id would be dropped as a duplicate. A log with
-// producers therefore saves after an expiry, and before an unsaved append is a tenth of
-// producer.id.expiration.ms old, which limits the error of the replay's dates. When
-// the journal writes a tail early, the log makes the same save, which restarts that period.
-//
 // A save appends the checkpoint and the new index entries to the sidecar, or rewrites it if it
 // cannot append, as after a roll (see `StoredSidecar::can_append`). It also replaces the
 // `.txnindex` if that has changed. A roll or a close writes the segment's whole indexes.
@@ -20,7 +13,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <span>
 #include <utility>
 
 #include "oncelog/result.h"
@@ -28,7 +20,6 @@
 
 #include "index/producer_snapshot.h"
 #include "storage/base/assert.h"
-#include "storage/base/xxh3.h"
 #include "storage/segment/watermarks.h"
 
 namespace oncelog {
@@ -40,7 +31,6 @@ constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then trim the zero-fil
 constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale sidecar
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarRetryNs = 1000 * kMs;
-constexpr std::int64_t kRetryMs = 120'000;  // the default of a client's delivery.timeout.ms
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
 constexpr std::int64_t kCheapSaveBytes = 64 << 10;  // its syncs cost more than its bytes
 constexpr std::size_t kSidecarEntryBytes = 150;     // approximate size of a producer or a segment
@@ -50,18 +40,6 @@ constexpr std::size_t kSidecarEntryBytes = 150;     // approximate size of a pro
 Offset stored_high_watermark(const SegmentSet& segments) {
   return std::min(segments.high_watermark(),
                   std::max(segments.data_end(), segments.local_start().offset));
-}
-
-/// Between a twentieth and a tenth of producer.id.expiration.ms. It depends on the log's name, so
-/// that logs which became busy together do not save together.
-std::int64_t unsaved_age_max_ns(const LogMetadata& log) {
-  constexpr std::int64_t kYearMs = 365LL * 86'400'000;  // avoids an overflow
-  constexpr std::uint64_t kPartitionStride = 0x9E3779B97F4A7C15;
-  const std::int64_t half_ms =
-      std::clamp(log.options().producer_expiration_ms / 20, kSidecarIdleNs / kMs, kYearMs);
-  const std::uint64_t hash = xxh3_64(std::as_bytes(std::span(log.name().topic))) +
-                             static_cast<std::uint64_t>(log.name().partition) * kPartitionStride;
-  return (half_ms + static_cast<std::int64_t>(hash >> 1) % half_ms) * kMs;
 }
 
 }  // namespace
@@ -78,13 +56,7 @@ CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWrite
       writer_(writer) {}
 
 std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
-  const std::int64_t now_ns = env_.clock->monotonic_ns();
-  const std::int64_t next_ns = sync_and_save(now_ns, last_append_ns);
-  return std::min(next_ns, save_for_expiry_if_due(now_ns, last_append_ns));
-}
-
-/// Returns the next deadline.
-std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t last_append_ns) {
+  const std::int64_t now = env_.clock->monotonic_ns();
   const Watermarks& ends = writer_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
   if (ends.durable_end() == ends.accepted_end()) {
@@ -130,48 +102,6 @@ std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t l
   return std::min(next_ns, is_idle_due ? now + kSidecarRetryNs : last_append_ns + kSidecarIdleNs);
 }
 
-/// Returns the next deadline.
-std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
-                                                         std::int64_t last_append_ns) {
-  if (!has_unsaved_expiry()) {
-    const bool has_appends = sidecar_.bytes_since_save() > 0 || sidecar_.spares_producers();
-    if (!has_appends || writer_.producers().producers().empty()) return kNoDeadline;
-    if (!unsaved_since_ns_) unsaved_since_ns_ = last_append_ns;
-    const std::int64_t due_ns = *unsaved_since_ns_ + unsaved_age_max_ns(metadata_);
-    if (now_ns < due_ns) return due_ns;
-  }
-  if (may_save() && running_saves_ == 0 &&
-      env_.checkpoints->admits_idle_save(env_.data_dir->scheduler()))
-    save_for_expiry({});
-  return now_ns + kSidecarRetryNs;
-}
-
-/// Even the save of an idle log can meet an append, which counts as activity only once it is
-/// written.
-void CheckpointScheduler::save_sidecar(Done done) {
-  const Offset acknowledged_end = writer_.acknowledged_end();
-  if (acknowledged_end < writer_.ends().accepted_end())
-    return save_sparing_from(acknowledged_end, std::move(done));
-  save(std::move(done), kUnlimited);
-}
-
-/// The save of an idle log follows, and lets these producers expire at an open. If that save is too
-/// large, the periodic one does so, as if their appends were still unsaved.
-void CheckpointScheduler::save_sparing_from(Offset offset, Done done) {
-  save(std::move(done), 0, offset);
-  if (!writer_.producers().producers().empty()) sidecar_.mark_sparing();
-}
-
-/// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
-/// downtime. This save can directly follow an append, and must keep that guarantee while a client
-/// may still retry. The save of an idle log follows, and lets these producers expire at an open.
-void CheckpointScheduler::save_for_expiry(Done done) {
-  const bool has_appends = sidecar_.is_stale() || sidecar_.unsaved_bytes() > 0;
-  if (!has_appends) return save_sidecar(std::move(done));
-  save(std::move(done), env_.clock->wall_ms() - kRetryMs);
-  sidecar_.mark_stale();
-}
-
 /// Each save leaves an outdated checkpoint in the file, which a restart reads too. If those were
 /// allowed to pile up, they would soon cost more than the scan. So the file is replaced in time, at
 /// the rate of the idle logs' saves, because that takes several flushes. A file with many index
@@ -191,7 +121,7 @@ void CheckpointScheduler::save_with_tail() {
                             !derived_files_.has_unsaved_aborts(active);
   if (!only_appends && !env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())) return;
   if (is_bloated) derived_files_.replace_sidecar_next();
-  save_for_expiry({});
+  save_sidecar({});
 }
 
 /// Returns the next deadline.
@@ -236,26 +166,19 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   return {unsaved - tail, tail, may_save() && is_save_worthwhile(due) ? due : 0};
 }
 
-void CheckpointScheduler::save(Done done, TimestampMs retries_from_ms, Offset retries_from) {
+void CheckpointScheduler::save_sidecar(Done done) {
   const bool is_awaited = done != nullptr;
   if (is_awaited) writer_.segment_writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto checkpoint = std::make_shared<DerivedFileWriter::Checkpoint>();
   checkpoint->producers = writer_.capture_producers();
-  checkpoint->producers.retries_from_ms = retries_from_ms;
-  checkpoint->producers.retries_from = retries_from;
-  unsaved_since_ns_.reset();
   const Offset end = writer_.ends().accepted_end();
   sidecar_.on_save_started(derived_files_.base_for(end));
   ++running_saves_;
-  done = [this, bytes = sidecar_.started_bytes(), expiries = expiries_,
-          then = std::move(done)](const Status& saved) {
+  done = [this, bytes = sidecar_.started_bytes(), then = std::move(done)](const Status& saved) {
     --running_saves_;
-    if (saved.ok()) {
-      sidecar_.on_saved(bytes);
-      saved_expiries_ = std::max(saved_expiries_, expiries);
-    }
+    if (saved.ok()) sidecar_.on_saved(bytes);
     if (then) then(saved);
   };
   writer_.segment_writer().enqueue_barrier([this, self = tasks_.keep_alive(), checkpoint, end,

@@ -34,18 +34,8 @@ class CheckpointScheduler {
   /// REQUIRES: the log is open and writable.
   void record_high_watermark();
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
-  /// waits for those of other logs. A recovery still spares the producers of unacknowledged
-  /// appends.
+  /// waits for those of other logs.
   void save_sidecar(Done done);
-  /// As `save_sidecar`, but a recovery spares every producer whose last batch is at `offset` or
-  /// later.
-  void save_sparing_from(Offset offset, Done done);
-  /// Producers have expired, so the next tick starts a save.
-  void on_producers_expired() { ++expiries_; }
-  /// Whether a recovery could still find a producer that has expired.
-  bool has_unsaved_expiry() const { return saved_expiries_ < expiries_; }
-  /// As `save_sidecar`, but a recovery still spares the producers that have just appended.
-  void save_for_expiry(Done done);
   /// The device has spare time, and the log's tail is being written. Saves the sidecar if that
   /// costs much less than the scan that it avoids.
   void save_with_tail();
@@ -73,9 +63,6 @@ class CheckpointScheduler {
  private:
   /// After a failure, BackgroundTasks decides when the next save starts.
   bool may_save() const { return !background_.is_failing(BackgroundTask::kCheckpoint); }
-  void save(Done done, TimestampMs retries_from_ms, Offset retries_from = 0);
-  std::int64_t sync_and_save(std::int64_t now, std::int64_t last_append_ns);
-  std::int64_t save_for_expiry_if_due(std::int64_t now_ns, std::int64_t last_append_ns);
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
   std::int64_t estimate_save_bytes() const;
   bool is_save_worthwhile(std::int64_t scan_bytes) const;
@@ -92,9 +79,6 @@ class CheckpointScheduler {
   std::optional<std::int64_t> unsynced_since_ns_;
   std::int64_t last_high_watermark_save_ns_ = 0;
   int running_saves_ = 0;
-  std::optional<std::int64_t> unsaved_since_ns_;  // the first append after the last save began
-  std::uint64_t expiries_ = 0;
-  std::uint64_t saved_expiries_ = 0;
 };
 
 }  // namespace oncelog

@@ -23,14 +23,11 @@ Offset ProducerKeeper::first_kept(Offset start) const {
   return log_.segments.all()[first < log_.segments.all().size() ? first : 0]->base_offset();
 }
 
-/// Without producers a sidecar still matters if some have expired, because a snapshot may have
-/// them.
 bool ProducerKeeper::loses_sidecar(Offset start) const {
   const StoredSidecar& stored = derived_files_.stored_sidecar();
   const Offset first = first_kept(start);
   return first > log_.segments.all().front()->base_offset() && stored.base_offset < first &&
-         (!writer_.producers().producers().empty() || stored.times_bytes > 0 ||
-          checkpoints_.has_unsaved_expiry());
+         !writer_.producers().producers().empty();
 }
 
 /// If the first remaining segment has a snapshot, a crash after a failed save loses only the append
@@ -43,13 +40,8 @@ Task<Status> ProducerKeeper::before_deleting_segments(Offset start) {
     return std::ranges::binary_search(derived_files_.snapshots(), first_kept(start));
   };
   if (log_.env.data_dir->reserve().is_full() && has_snapshot()) co_return Status();
-  // Without this save, a recovery would replay the batches after the last snapshot, and spare
-  // their producers.
-  const std::vector<Offset>& snapshots = derived_files_.snapshots();
-  const Offset replayed_from =
-      std::max(first_kept(start), snapshots.empty() ? 0 : snapshots.back());
-  const Status saved = co_await completion(
-      [&](const Done& done) { checkpoints_.save_sparing_from(replayed_from, done); });
+  const Status saved =
+      co_await completion([&](const Done& done) { checkpoints_.save_sidecar(done); });
   co_return has_snapshot() || !log_.lifecycle.is_open() ? Status() : unless_disk_full(saved);
 }
 

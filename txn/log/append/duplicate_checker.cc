@@ -1,0 +1,138 @@
+// A real retry must never be refused, because most clients would then take a new epoch and store it
+// twice. So only records that differ, or an expired producer whose original is gone, get
+// kOutOfOrderSequence. Whatever else prevents the comparison gets an error that clients retry.
+#include "txn/log/append/duplicate_checker.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "oncelog/fetch.h"
+
+#include "storage/format/same_records.h"
+#include "txn/log/read/resident_file.h"
+
+namespace oncelog {
+namespace {
+
+Error reused_sequence(const BatchHeader& header, const DuplicateBatch& original,
+                      const std::string& why) {
+  return make_error(ErrorCode::kOutOfOrderSequence,
+                    "producer " + std::to_string(header.producer_id) + ": sequence " +
+                        std::to_string(header.base_sequence) + " of epoch " +
+                        std::to_string(header.producer_epoch) + " was already used " + why +
+                        "; take a new epoch to append new records")
+      .with_offset(original.first_offset);
+}
+
+Error cannot_compare(const std::string& why) {
+  return make_error(ErrorCode::kBusy,
+                    "cannot compare the batch with the earlier one that has its "
+                    "sequence; retry: " +
+                        why);
+}
+
+/// Compaction can remove some records of a batch, or all of it.
+bool is_whole_original(const BatchHeader& header, const DuplicateBatch& original) {
+  return header.base_offset == original.first_offset &&
+         header.last_offset() == original.last_offset &&
+         header.record_count - 1 == header.last_offset_delta;
+}
+
+}  // namespace
+
+void DuplicateChecker::add(AppendOp& op, const DuplicateBatch& original) {
+  op.end = original.last_offset + 1;
+  // In a durable log, the original may wait in a journal frame that nobody has asked for yet.
+  const bool is_durable = op.durable || log_.metadata.options().durability == Durability::kDurable;
+  const Watermarks& ends = writer_.ends();
+  if (op.end > (op.durable ? ends.durable_end() : ends.written_end())) {
+    is_durable ? writer_.segment_writer().request_durable()
+               : writer_.segment_writer().want_frames();
+  }
+  if (has_hash_of(op, original)) return acknowledge(op, original);
+  log_.tasks.start(check(op, original), [this, &op, original](const Status& checked) {
+    checked.ok() ? acknowledge(op, original) : op.complete(checked.error());
+  });
+  writer_.publish();
+  writer_.segment_writer().pump();
+}
+
+/// Only with `duplicate_search`.
+bool DuplicateChecker::has_hash_of(const AppendOp& op, const DuplicateBatch& original) const {
+  const ValidatedBatch& batch = op.input.batches.front();
+  const std::optional<RecentBatch> same =
+      writer_.producers().recent_batches().find(batch.header.producer_id, batch.content_hash);
+  return same && same->last_offset == original.last_offset;
+}
+
+Task<Status> DuplicateChecker::check(AppendOp& op, DuplicateBatch original) {
+  const BatchHeader& header = op.input.batches.front().header;
+  // Decided now, because a later batch renews the producer, and periodic expiry removes it.
+  const bool is_expired =
+      writer_.producers().is_due_to_expire(header.producer_id, log_.env.clock->wall_ms());
+  ONCELOG_CO_TRY(
+      co_await completion([&](const Done& done) { writer_.acks().when_written(op.end, done); }));
+  std::optional<Result<Finding>> found;
+  std::ignore = co_await completion([&](const Done& done) {
+    const auto work = [&] {
+      found = compare(op, original);
+      return Status();
+    };
+    log_.tasks.run(work, done, &log_.env.maintenance->comparison_executor());
+  });
+  if (log_.lifecycle.is(LogPhase::kFailed) || log_.lifecycle.is(LogPhase::kClosed))
+    co_return log_.lifecycle.check_open();
+  // The reload may discard the original.
+  if (writer_.segment_writer().failed()) co_return cannot_compare("a write has failed");
+  if (!found->ok()) co_return cannot_compare(to_string(found->error()));
+  if (**found == Finding::kDifferent)
+    co_return reused_sequence(header, original, "for other records");
+  if (**found == Finding::kGone && is_expired)
+    co_return reused_sequence(header, original, "before the producer expired");
+  co_return Status();
+}
+
+/// On a worker. REQUIRES: the original is written.
+Result<DuplicateChecker::Finding> DuplicateChecker::compare(const AppendOp& op,
+                                                            const DuplicateBatch& original) const {
+  FetchBuffer buffer;
+  DiskAccess access;
+  // The log start offset may be inside the original.
+  const Offset last = original.last_offset;
+  const Result<FetchPage> page = reader_.fetch(
+      {.offset = last, .bytes_max = 1, .isolation = Isolation::kLogEnd}, buffer, access);
+  if (!page.ok()) {
+    const ErrorCode code = page.error().code;
+    const bool is_gone = code == ErrorCode::kDamaged || code == ErrorCode::kOffsetGap ||
+                         last < log_.segments.view().offsets().local_start.offset;
+    return is_gone ? Result<Finding>(Finding::kGone) : page.error();
+  }
+  if (page->batches().empty() && page->next_offset <= last)
+    return make_error(ErrorCode::kBusy, "that batch is not readable yet");
+  if (page->batches().empty() || !is_whole_original(page->batches().front().header(), original))
+    return Finding::kGone;
+  ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(op.bytes.bytes()));
+  // The original may be older than a lower limit.
+  DecompressLimits limits;
+  limits.batch_bytes_max =
+      std::max(limits.batch_bytes_max, log_.metadata.copy_options().decompressed_bytes_max);
+  // The new batch has passed validation, so an error means that the original is corrupt.
+  const Result<bool> same = have_same_records(page->batches().front(), batch, limits);
+  if (!same.ok()) return Finding::kGone;
+  return *same ? Finding::kSame : Finding::kDifferent;
+}
+
+void DuplicateChecker::acknowledge(AppendOp& op, const DuplicateBatch& original) {
+  op.result.first_offset = original.first_offset;
+  op.result.last_offset = original.last_offset;
+  op.result.duplicate = true;
+  if (log_.metadata.options().timestamp_type == TimestampType::kLogAppendTime)
+    op.result.log_append_time = original.timestamp;
+  writer_.acks().add_duplicate(op);
+  writer_.publish();
+  writer_.segment_writer().pump();
+}
+
+}  // namespace oncelog

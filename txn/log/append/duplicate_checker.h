@@ -1,0 +1,49 @@
+// Answers a batch that has the producer id, epoch and sequences of an earlier one. It is a retry
+// only if it also has that batch's records; this is rule A in
+// recovery/analysis/producer_recovery.h.
+//
+// Such batches are rare, so an append keeps nothing for this. The checker waits until the original
+// is written, and then reads and compares it in one of the log's tasks. Later appends go on
+// meanwhile. A shard has two threads for these tasks, and one that waits for a thread holds no
+// memory but its append's, which limits the memory for decoding.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/producer_state.h"
+#include "txn/log/append/append_op.h"
+#include "txn/log/append/log_writer.h"
+#include "txn/log/read/log_reader.h"
+#include "txn/log/state/log_context.h"
+#include "txn/log/state/task.h"
+
+namespace oncelog {
+
+class DuplicateChecker {
+ public:
+  DuplicateChecker(const LogContext& log, LogWriter& writer, const LogReader& reader)
+      : log_(log), writer_(writer), reader_(reader) {}
+
+  /// Completes `op` once that is decided and the original has the durability that `op` asks for.
+  /// REQUIRES: the log is open, and `op` is a client's validated batch.
+  void add(AppendOp& op, const DuplicateBatch& original);
+
+ private:
+  enum class Finding : std::uint8_t { kSame, kDifferent, kGone };
+
+  bool has_hash_of(const AppendOp& op, const DuplicateBatch& original) const;
+  Task<Status> check(AppendOp& op, DuplicateBatch original);
+  Result<Finding> compare(const AppendOp& op, const DuplicateBatch& original) const;
+  void acknowledge(AppendOp& op, const DuplicateBatch& original);
+
+  const LogContext log_;
+  LogWriter& writer_;
+  const LogReader& reader_;
+};
+
+}  // namespace oncelog
