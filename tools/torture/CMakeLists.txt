@@ -49,10 +49,10 @@ add_library(oncelog_torture STATIC
   sim/run.cc
   sim/scan_check.cc
   sim/security_run.cc
-  producers/kept_files.cc
   producers/pipeline_workload.cc
   producers/producer_model.cc
   producers/producer_workload.cc
+  producers/reused_batch.cc
   sim/seeds.cc
   sim/shrink.cc
   txn/commit_settings.cc

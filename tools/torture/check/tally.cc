@@ -23,7 +23,6 @@ void Tally::add(const Tally& other) {
   store_states += other.store_states;
   security_states += other.security_states;
   producer_states += other.producer_states;
-  aged_producers += other.aged_producers;
   corruption_states += other.corruption_states;
   tiered_states += other.tiered_states;
   producer_commits += other.producer_commits;

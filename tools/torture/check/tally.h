@@ -60,8 +60,6 @@ struct Tally {
   /// Of `store_states`, those of a store that had treated its device as fast.
   std::uint64_t fast_device_states = 0;
   std::uint64_t producer_states = 0;  ///< restarts of the producer workload; not part of `states`
-  /// Its producers that expired early because a power loss undid a file's modification time.
-  std::uint64_t aged_producers = 0;
 
   void add(const Tally& other);
   void fail(Failure failure);

@@ -60,7 +60,6 @@ Json coverage_json(const Tally& tally) {
        {"store_workload_percent", rounded(percent(tally.store_states, tally.states))},
        {"security_crash_states", tally.security_states},
        {"producer_restarts", tally.producer_states},
-       {"producers_aged_by_power_loss", tally.aged_producers},
        {"operations_median", tally.operations_median()},
        {"fault_percent", faults},
        {"corruption_crash_states", tally.corruption_states},
@@ -149,8 +148,6 @@ void print_summary(const SeedsResult& result) {
              percent(tally.store_states, tally.states));
   print_line("security workload:     {} further crash states", tally.security_states);
   print_line("producer workload:     {} further restarts", tally.producer_states);
-  print_line("aged by a power loss:  {} of its producers expired early, which is a known limit",
-             tally.aged_producers);
   print_line(
       "with corruption:       {} of the crash states, {} combinations of operations and faults",
       tally.corruption_states, tally.combinations.size());

@@ -18,16 +18,27 @@ plant(index/producer_state.cc
   [[if (change.clears_cache() || is_planted("duplicate-window-lost")) stored.clear_batches();]])
 
 plant(index/producer_state.cc
-  [[producer.last_append_ms()) &&]]
-  [[is_planted("append-time-ignored") ? kNoTimestamp : producer.last_append_ms()) &&]])
-
-plant(index/producer_state.cc
-  [[expired.push_back(producer.id);]]
-  [[if (!is_planted("expiry-not-inherited")) expired.push_back(producer.id);]])
+  [[producer.last_append_ms());]]
+  [[is_planted("append-time-ignored") ? kNoTimestamp : producer.last_append_ms());]])
 
 plant(recovery/analysis/producer_recovery.cc
-  [[expire_unless_replayed();]]
-  [[if (!is_planted("open-expires-nothing")) expire_unless_replayed();]])
+  [[plan_.producers.expire(is_clean ?]]
+  [[if (is_planted("open-expires-nothing")) return;
+  plan_.producers.expire(is_clean || is_planted("downtime-expires-producers") ?]])
+
+plant(recovery/analysis/producer_recovery.cc
+  [[options.purpose == LoadPurpose::kMaintenance && !is_clean;]]
+  [[(options.purpose == LoadPurpose::kMaintenance ? !is_planted("maintenance-hides-crash")
+                                                  : is_planted("crash-renews-all")) && !is_clean;]])
+
+plant(txn/log/append/duplicate_checker.cc
+  [[return *same ? Finding::kSame]]
+  [[return *same || is_planted("records-not-compared") ? Finding::kSame]])
+
+plant(txn/log/append/duplicate_checker.cc
+  [[Finding::kGone && is_expired)]]
+  [[Finding::kGone && (is_expired ? !is_planted("expired-sequences-trusted")
+                                   : is_planted("deleted-retry-refused")))]])
 
 plant(recovery/analysis/rebuilt_transactions.cc
   [[if (in_doubt.empty()) return {};]]

@@ -37,7 +37,7 @@ void ProducerModel::end_at(Offset end) {
 }
 
 void ProducerModel::begin_truncation(TimestampMs now_ms) {
-  lose_times(now_ms, true);
+  lose_times(now_ms);
   for (auto& [id, producer] : producers_) {
     const Batch* const last = last_of(id);
     if (last == nullptr || last->header.base_offset < compacted_end_) producer.may_be_lost = true;
@@ -50,19 +50,10 @@ void ProducerModel::clear() {
   compacted_end_ = 0;
 }
 
-void ProducerModel::on_power_loss(const KeptFiles& files) {
-  for (Batch& batch : batches_) {
-    const std::optional<TimestampMs> kept_ms = files.time_of(batch.header.base_offset, batch.bytes);
-    if (kept_ms && *kept_ms < batch.file_ms.value_or(batch.append_ms)) batch.file_ms = kept_ms;
-  }
-}
-
-void ProducerModel::lose_times(TimestampMs now_ms, bool of_all) {
-  for (auto& [id, producer] : producers_) {
-    if (!of_all && producer.is_saved) continue;
-    producer.active_ms_max = std::max(producer.active_ms_max, now_ms);
+void ProducerModel::lose_times(TimestampMs now_ms) {
+  for (auto& [id, producer] : producers_)
     producer.is_saved = false;
-  }
+  on_open(now_ms);
 }
 
 void ProducerModel::lose_snapshots() {
@@ -70,20 +61,26 @@ void ProducerModel::lose_snapshots() {
     producer.may_be_lost = true;
 }
 
-void ProducerModel::on_clean_close() {
+void ProducerModel::on_open(TimestampMs now_ms) {
+  for (auto& [id, producer] : producers_) {
+    if (!producer.is_saved) producer.active_ms_max = std::max(producer.active_ms_max, now_ms);
+  }
+}
+
+void ProducerModel::on_times_saved() {
   for (auto& [id, producer] : producers_)
     producer.is_saved = true;
 }
 
-void ProducerModel::on_expiry_saved(const LogState& state) {
-  for (auto& [id, producer] : producers_)
-    producer.is_forgotten =
-        std::ranges::count(state.producers, id, &ProducerInfo::producer_id) == 0;
-}
-
-void ProducerModel::lose_sidecar() {
-  for (auto& [id, producer] : producers_)
-    producer.is_forgotten = false;
+std::optional<TimestampMs> ProducerModel::newest_saved_ms() {
+  std::optional<TimestampMs> newest;
+  for (const auto& [id, producer] : producers_) {
+    const Batch* const last = last_of(id);
+    if (producer.is_saved && !producer.may_be_lost && last != nullptr &&
+        open_transaction(id).empty())
+      newest = std::max(newest.value_or(0), last->append_ms);
+  }
+  return newest;
 }
 
 const ProducerModel::Batch* ProducerModel::last_of(ProducerId id) const {
@@ -93,17 +90,21 @@ const ProducerModel::Batch* ProducerModel::last_of(ProducerId id) const {
   return last == batches_.rend() ? nullptr : &*last;
 }
 
-bool ProducerModel::is_active(ProducerId id, TimestampMs now_ms) const {
-  const Batch* const last = last_of(id);
-  return last != nullptr && !producers_.at(id).may_be_lost &&
-         now_ms - last_active_ms(*last) < expiration_ms_;
+const ProducerModel::Batch* ProducerModel::find(Offset last_offset) const {
+  const auto found = std::ranges::find_if(batches_, [last_offset](const Batch& batch) {
+    return batch.header.last_offset() == last_offset && !batch.header.is_control();
+  });
+  return found == batches_.end() ? nullptr : &*found;
+}
+
+bool ProducerModel::may_be_removed(const Batch& batch) const {
+  return batch.header.base_offset < std::max(log_start_, compacted_end_);
 }
 
 bool ProducerModel::must_be_known(ProducerId id, TimestampMs now_ms) const {
-  if (!is_active(id, now_ms)) return false;
-  const Batch& last = *last_of(id);
-  return !last.file_ms ||
-         now_ms - std::max(last.header.max_timestamp, *last.file_ms) < expiration_ms_;
+  const Batch* const last = last_of(id);
+  return last != nullptr && now_ms - last_active_ms(*last) < expiration_ms_ &&
+         !(producers_.at(id).may_be_lost && may_be_removed(*last));
 }
 
 const ProducerModel::Batch* ProducerModel::retriable(ProducerId id, TimestampMs now_ms) const {
@@ -127,8 +128,8 @@ std::vector<ProducerModel::Batch*> ProducerModel::open_transaction(ProducerId id
   return open;
 }
 
-std::optional<Violation> ProducerModel::check_transaction(ProducerId id, const ProducerInfo* actual,
-                                                          Offset log_start) {
+std::optional<Violation> ProducerModel::check_transaction(ProducerId id,
+                                                          const ProducerInfo* actual) {
   const Offset first = actual == nullptr ? kNoOffset : actual->txn_first_offset;
   const std::vector<Batch*> open = open_transaction(id);
   if (first != kNoOffset && (open.empty() || first < open.front()->header.base_offset)) {
@@ -139,7 +140,7 @@ std::optional<Violation> ProducerModel::check_transaction(ProducerId id, const P
     const Offset offset = batch->header.base_offset;
     if (first != kNoOffset && first <= offset) break;
     // A truncation has removed the marker, but no record of the transaction may be left.
-    batch->is_settled = offset < std::max(log_start, compacted_end_);
+    batch->is_settled = may_be_removed(*batch);
     if (batch->is_settled) continue;
     return about_producer(Invariant::kLsoWrong, id,
                           "has no open transaction for its batch at " + std::to_string(offset));
@@ -147,34 +148,42 @@ std::optional<Violation> ProducerModel::check_transaction(ProducerId id, const P
   return std::nullopt;
 }
 
-std::optional<Violation> ProducerModel::check(const LogState& state, TimestampMs now_ms,
-                                              Expiry expiry, TimestampMs due_ms) {
+std::optional<Violation> ProducerModel::check(const LogState& state, const Expiry& expiry) {
+  log_start_ = state.log_start;
   for (auto& [id, producer] : producers_) {
     const auto found = std::ranges::find(state.producers, id, &ProducerInfo::producer_id);
     const ProducerInfo* const actual = found == state.producers.end() ? nullptr : &*found;
-    if (auto wrong = check_transaction(id, actual, state.log_start)) return wrong;
-    if (must_be_known(id, now_ms)) {
+    if (auto wrong = check_transaction(id, actual)) return wrong;
+    if (must_be_known(id, expiry.latest_ms)) {
       const BatchHeader& last = last_of(id)->header;
       if (actual == nullptr)
         return about_producer(Invariant::kSequenceTwice, id, "is forgotten before it has expired");
       if (actual->epoch != last.producer_epoch || actual->last_timestamp != last.max_timestamp)
         return about_producer(Invariant::kSnapshotDiffers, id, "differs from its last batch");
-    } else if (actual == nullptr && is_active(id, now_ms) &&
-               !std::exchange(producer.is_aged, true)) {
-      ++aged_producers_;
+      producer.may_be_lost = false;
     }
-    // A truncation can remove a marker, and so reopen an expired producer's transaction.
-    if (actual != nullptr && actual->txn_first_offset != kNoOffset) producer.is_forgotten = false;
-    if (actual != nullptr && producer.is_forgotten) {
-      return about_producer(Invariant::kAcknowledgedLost, id,
-                            "has returned after its expiry, so its next record would be dropped");
-    }
-    const bool is_due = expiry == Expiry::kAll || (expiry == Expiry::kSaved && producer.is_saved);
-    if (is_due && actual != nullptr && actual->txn_first_offset == kNoOffset &&
-        due_ms - producer.active_ms_max >= expiration_ms_) {
-      return about_producer(Invariant::kAcknowledgedLost, id,
-                            "has expired but is still known, so its next record would be dropped");
-    }
+    if (expiry.due_ms && actual != nullptr && actual->txn_first_offset == kNoOffset &&
+        *expiry.due_ms - producer.active_ms_max >= expiration_ms_)
+      return about_producer(Invariant::kSnapshotDiffers, id, "has expired but is still known");
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> ProducerModel::check(const Reuse& reuse, bool is_duplicate) {
+  const BatchHeader& original = reuse.original->header;
+  const ProducerId id = original.producer_id;
+  const std::string batch = "the batch at offset " + std::to_string(original.base_offset);
+  if (!reuse.is_original_stored && !may_be_removed(*reuse.original))
+    return about_producer(Invariant::kAcknowledgedLost, id, "has lost " + batch);
+  if (reuse.is_original_stored && is_duplicate && !reuse.has_same_records)
+    return about_producer(Invariant::kAcknowledgedLost, id, "has new records taken for " + batch);
+  if (!is_duplicate && reuse.has_same_records &&
+      (reuse.is_original_stored || must_be_known(id, reuse.end_ms)))
+    return about_producer(Invariant::kSequenceTwice, id, "cannot retry " + batch);
+  if (!reuse.is_original_stored && is_duplicate && open_transaction(id).empty() &&
+      reuse.begin_ms - producers_.at(id).active_ms_max >= expiration_ms_) {
+    return about_producer(Invariant::kAcknowledgedLost, id,
+                          "has expired, but has records taken for " + batch + ", which is gone");
   }
   return std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include <array>
 #include <cerrno>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -12,9 +13,9 @@
 #include "oncelog/store.h"
 
 #include "tools/torture/harness/sim_crash.h"
-#include "tools/torture/producers/kept_files.h"
 #include "tools/torture/producers/pipeline_workload.h"
 #include "tools/torture/producers/producer_model.h"
+#include "tools/torture/producers/reused_batch.h"
 #include "tools/torture/store/store_swarm.h"
 
 namespace oncelog::torture {
@@ -92,12 +93,10 @@ class ProducerWorkload {
     for (std::uint64_t left = 30 + random_.below(50); left > 0 && tally_.violations == 0; --left)
       run_step();
     drop_process(SimCrash());
-    tally_.aged_producers = model_.aged_producers();
     return tally_;
   }
 
  private:
-  using Expiry = ProducerModel::Expiry;
   struct Step {
     const char* name;
     Status (ProducerWorkload::*run)();
@@ -105,9 +104,10 @@ class ProducerWorkload {
   };
 
   void run_step() {
-    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 31},
+    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 27},
                                        Step{"marker", &ProducerWorkload::end_transaction, 14},
-                                       Step{"retry", &ProducerWorkload::retry, 5},
+                                       Step{"retry", &ProducerWorkload::retry, 3},
+                                       Step{"reuse", &ProducerWorkload::reuse, 6},
                                        Step{"roll", &ProducerWorkload::roll, 6},
                                        Step{"compact", &ProducerWorkload::compact, 9},
                                        Step{"delete_records", &ProducerWorkload::delete_records, 3},
@@ -132,7 +132,7 @@ class ProducerWorkload {
     if (!status.ok()) trace(to_string(status.error()));
     if (!status.ok() && !is_disturbed)
       return fail({Invariant::kUnexpectedError, 0, to_string(status.error())});
-    if (is_disturbed) model_.lose_times(now_ms(), true);
+    if (is_disturbed) model_.lose_times(now_ms());
     // A failed roll changes no record, so the log must go on once the cause has passed.
     const bool continues = log_ != nullptr && !machine_.has_crashed() &&
                            (status.ok() || step->run == &ProducerWorkload::roll);
@@ -143,8 +143,8 @@ class ProducerWorkload {
       return start();
     }
     if (is_disturbed) idle(1500);
-    if (is_disturbed) model_.lose_times(now_ms(), true);
-    check(Expiry::kNone);
+    if (is_disturbed) model_.lose_times(now_ms());
+    check({now_ms()});
   }
 
   void arm_fault() {
@@ -237,20 +237,63 @@ class ProducerWorkload {
     return batch == nullptr ? Status() : expect_duplicate(*batch);
   }
 
+  /// Sends the sequences of a cached batch again, with its records or with others. The producer
+  /// may be due to expire, and the original may be gone.
+  Status reuse() {
+    if (random_.percent(30) && store_options_.producer_expiry_interval_ms == 0)
+      machine_.clock().advance_ms(draw_hours_ms());
+    ONCELOG_TRY_ASSIGN(const LogState state, log_->state());
+    const ProducerModel::Batch* const original = model_.find(draw_cached_batch(state, random_));
+    if (original == nullptr) return append();
+    ProducerModel::Reuse reuse{original, random_.percent(50)};
+    ONCELOG_TRY_ASSIGN(reuse.is_original_stored, is_stored_whole(*log_, original->header));
+    trace("  of offset " + std::to_string(original->header.base_offset) +
+          (reuse.has_same_records ? ", with its records" : ", with other records"));
+    reuse.begin_ms = now_ms();
+    const Result<AppendResult> result =
+        log_->append(rebuild_batch(original->bytes, reuse.has_same_records, now_ms(), random_));
+    reuse.end_ms = now_ms();
+    if (!result.ok() && result.error().code != ErrorCode::kOutOfOrderSequence)
+      return result.error();
+    tally_.checks.count(Invariant::kAcknowledgedLost);
+    if (result.ok() &&
+        (!result->duplicate || result->first_offset != original->header.base_offset)) {
+      fail({Invariant::kSequenceTwice, 0, "the sequences of a cached batch are stored again"});
+    } else if (const auto wrong = model_.check(reuse, result.ok())) {
+      fail(*wrong);
+    }
+    return {};
+  }
+
   /// The process dies right after an append, and returns days later.
   Status lose_response() {
     machine_.clear_faults();
     machine_.reboot();
-    const bool expires_others = random_.percent(30);  // whose save covers the batch
-    if (expires_others) machine_.clock().advance_ms(draw_hours_ms());
-    if (expires_others && store_options_.producer_expiry_interval_ms > 0) idle(300);
     ONCELOG_TRY(append_from(0));
     const ProducerModel::Batch batch = *model_.retriable(0, now_ms());
-    if (expires_others) ONCELOG_TRY(log_->expire_producers().status());
+    if (random_.percent(50)) {  // the sidecar then covers the batch
+      ONCELOG_TRY(roll());
+      idle(300);
+    }
     crash();
     machine_.clock().advance_ms(2 * kExpirationMs);
+    if (random_.percent(30)) ONCELOG_TRY(run_offline_command());
     ONCELOG_TRY(open());
     return expect_duplicate(batch);
+  }
+
+  /// Its clean close hides the crash from the next open.
+  Status run_offline_command() {
+    machine_.start_process(random_.next());
+    StoreOptions options = store_options_;
+    options.io = machine_.io();
+    options.maintenance = true;
+    ONCELOG_TRY_ASSIGN(store_, Store::open(options));
+    ONCELOG_TRY(store_->open_log({"t", 0}, log_options_).status());
+    ONCELOG_TRY(store_->close());
+    model_.lose_times(now_ms());
+    drop_process(SimCrash());
+    return {};
   }
 
   Status roll() { return log_->roll().status(); }
@@ -358,7 +401,7 @@ class ProducerWorkload {
   }
 
   Status move() {
-    model_.lose_times(now_ms(), true);
+    model_.lose_times(now_ms());
     return store_->move_log(log_->name(), log_->directory().starts_with("/one") ? "/two" : "/one");
   }
 
@@ -370,8 +413,7 @@ class ProducerWorkload {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
     ONCELOG_TRY_ASSIGN(const auto copy, store->open_log(log_->name(), log_options_));
     ONCELOG_TRY_ASSIGN(const LogState state, copy->state());
-    if (const auto wrong = ProducerModel(model_).check(state, now_ms(), Expiry::kNone, 0))
-      fail(*wrong);
+    if (const auto wrong = ProducerModel(model_).check(state, {now_ms()})) fail(*wrong);
     return store->close();
   }
 
@@ -384,7 +426,6 @@ class ProducerWorkload {
   std::int64_t draw_hours_ms() { return one_of<std::int64_t>(random_, {1, 13, 13, 50}) * kHourMs; }
 
   Status pass_hours() {
-    ONCELOG_TRY_ASSIGN(const LogState before, log_->state());
     machine_.clock().advance_ms(draw_hours_ms());
     const TimestampMs due_ms = now_ms();
     const bool is_periodic = store_options_.producer_expiry_interval_ms > 0;
@@ -392,12 +433,7 @@ class ProducerWorkload {
     if (!is_periodic && random_.percent(40)) return {};
     if (!is_periodic) ONCELOG_TRY(log_->expire_producers().status());
     if (machine_.met_fault() || machine_.has_crashed()) return {};
-    check(Expiry::kAll, due_ms);
-    if (is_periodic) idle(3000);  // for the save
-    ONCELOG_TRY_ASSIGN(const LogState after, log_->state());
-    if (!machine_.met_fault() && !machine_.has_crashed() &&
-        after.producers.size() < before.producers.size())
-      model_.on_expiry_saved(after);
+    check({now_ms(), due_ms});
     return {};
   }
 
@@ -407,8 +443,8 @@ class ProducerWorkload {
     } else {
       ONCELOG_TRY(store_->close());
       const bool is_clean = !machine_.met_fault() && !machine_.has_crashed();
-      if (is_clean) model_.on_clean_close();
-      if (!is_clean) model_.lose_times(now_ms(), true);
+      is_clean ? model_.on_times_saved() : model_.lose_times(now_ms());
+      is_closed_cleanly_ = is_clean;
       drop_process(SimCrash());
       if (is_clean && random_.percent(15)) remove_derived_files();
     }
@@ -423,19 +459,15 @@ class ProducerWorkload {
       if (path.ends_with("oncelog.sidecar") || (removes_snapshots && path.ends_with(".snapshot")))
         static_cast<void>(machine_.disk().remove_file(path));
     }
-    model_.lose_times(now_ms(), true);
-    model_.lose_sidecar();
+    model_.lose_times(now_ms());
     if (removes_snapshots) model_.lose_snapshots();
   }
 
   void crash() {
     const SimCrash how = SimCrash::draw(random_, 50, kLossyPowerCuts);
     trace("  " + how.describe());
-    model_.lose_times(now_ms(), how.power_loss.has_value());
+    crash_ms_ = now_ms();
     drop_process(how);
-    if (!how.power_loss) return;
-    for (const std::string& data_dir : store_options_.data_dirs)
-      model_.on_power_loss(read_kept_files(machine_, data_dir, "t-0"));
   }
 
   void drop_process(const SimCrash& how) {
@@ -448,13 +480,19 @@ class ProducerWorkload {
 
   Status open() {
     machine_.start_process(random_.next());
-    const TimestampMs due_ms = now_ms();
+    const std::optional<TimestampMs> crash_ms = std::exchange(crash_ms_, std::nullopt);
+    const std::optional<TimestampMs> due_ms =
+        std::exchange(is_closed_cleanly_, false) ? now_ms() : model_.newest_saved_ms();
     store_options_.io = machine_.io();
     ONCELOG_TRY_ASSIGN(store_, Store::open(store_options_));
     ONCELOG_TRY_ASSIGN(log_, store_->open_log({"t", 0}, log_options_));
     ++tally_.producer_states;
     model_.end_at(log_->offsets().log_end);
-    if (!machine_.met_fault() && !machine_.has_crashed()) check(Expiry::kSaved, due_ms);
+    model_.on_open(now_ms());
+    if (machine_.met_fault() || machine_.has_crashed()) return {};
+    // The time for which the log was down after a crash does not count.
+    check({crash_ms.value_or(now_ms()), due_ms});
+    model_.on_times_saved();
     return {};
   }
 
@@ -463,14 +501,13 @@ class ProducerWorkload {
       fail({Invariant::kDoesNotOpen, 0, to_string(opened.error())});
   }
 
-  /// The log has expired producers at `due_ms` or later.
-  void check(Expiry expiry, TimestampMs due_ms = 0) {
+  void check(const ProducerModel::Expiry& expiry) {
     const Result<LogState> state = log_->state();
     if (!state.ok() && machine_.has_crashed()) return;  // the step's crash came during that call
     if (!state.ok()) return fail({Invariant::kUnexpectedError, 0, to_string(state.error())});
     if (options_.trace) trace(describe_producers(*state));
     tally_.checks.count(Invariant::kLsoWrong);
-    if (const auto wrong = model_.check(*state, now_ms(), expiry, due_ms)) return fail(*wrong);
+    if (const auto wrong = model_.check(*state, expiry)) return fail(*wrong);
     for (const PinnedPage& pinned : pages_) {
       tally_.checks.count(Invariant::kValueChanged);
       if (pinned.read() != pinned.bytes && !machine_.has_crashed())
@@ -501,6 +538,9 @@ class ProducerWorkload {
   std::shared_ptr<Store> store_;
   std::shared_ptr<Log> log_;
   std::deque<PinnedPage> pages_;
+  // How the last process ended, until the next open.
+  std::optional<TimestampMs> crash_ms_;
+  bool is_closed_cleanly_ = false;
 };
 
 }  // namespace
