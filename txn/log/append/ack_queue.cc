@@ -58,8 +58,11 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
     acknowledge(duplicate, watermarks, offsets.local_start);
   }
   // A callback may add to these lists, so remove each entry before calling it.
-  while (!awaiting_write_.empty() && awaiting_write_.begin()->first <= watermarks.written_end())
-    awaiting_write_.extract(awaiting_write_.begin()).mapped()({});
+  while (!awaiting_write_.empty() && awaiting_write_.begin()->first <= watermarks.written_end()) {
+    const Done done = std::move(awaiting_write_.begin()->second);
+    awaiting_write_.erase(awaiting_write_.begin());
+    done({});
+  }
   for (std::size_t i = 0; i < flushes_.size();) {
     const bool needs_files = flushes_[i].kind == FlushKind::kSegments;
     if (flushes_[i].end > (needs_files ? watermarks.synced_end() : watermarks.durable_end())) {
