@@ -150,6 +150,8 @@ const (
 )
 
 // Sequence makes an append idempotent: a retry gets the original offsets, also after a crash.
+// Other records with a used sequence fail with [ErrOutOfOrderSequence] while the log has the
+// original, so take a new id or epoch before you start at 0 again.
 type Sequence struct {
 	ProducerID    int64
 	ProducerEpoch int16

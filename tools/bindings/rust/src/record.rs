@@ -125,6 +125,10 @@ pub enum Codec {
 }
 
 /// Makes an append idempotent: a retry gets the original offsets, also after a crash.
+///
+/// Other records with a used sequence fail with
+/// [`OutOfOrderSequence`](crate::ErrorKind::OutOfOrderSequence) while the log has the original, so
+/// take a new id or epoch before you start at 0 again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sequence {
     /// Identifies the writer.
