@@ -182,7 +182,8 @@ Result<Json> Runner::run_on_log(const Step& step) {
   return result;
 }
 
-/// Values that the script does not give are made up here, so that they stay new over a kill.
+/// Values that the script does not give are made up here, so that they stay new over a kill. An
+/// append that repeats a producer's sequences is a retry, and gets the values of the first one.
 void Runner::fill_append(Json& fields) {
   std::size_t count = 1;
   for (const char* name : {"values", "keys", "timestamps"})
@@ -190,14 +191,20 @@ void Runner::fill_append(Json& fields) {
   if (const Json& given = fields["count"]; given.is_integer() && given.as_integer() > 0)
     count = static_cast<std::size_t>(std::min<std::int64_t>(given.as_integer(), 1'000'000));
   if (!fields["count"].is_integer()) fields.set("count", count);
+  std::int64_t number = next_value_;
+  if (fields["producerId"].is_integer() && fields["producerId"].as_integer() >= 0) {
+    const Json batch = Json::array({fields["log"], fields["producerId"], fields["producerEpoch"],
+                                    fields["baseSequence"], fields["count"]});
+    number = first_values_.try_emplace(to_text(batch), number).first->second;
+  }
   if (fields["valueBytes"].is_integer()) {
-    fields.set("valueNumber", next_value_);
+    fields.set("valueNumber", number);
     next_value_ += static_cast<std::int64_t>(count);
     return;
   }
   Json::Array values = fields["values"].items();
-  while (values.size() < count)
-    values.emplace_back("v" + std::to_string(next_value_++));
+  for (; values.size() < count; ++next_value_)
+    values.emplace_back("v" + std::to_string(number++));
   fields.set("values", std::move(values));
 }
 

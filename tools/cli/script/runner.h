@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -41,8 +42,9 @@ class Runner {
   std::FILE* errors_;
   std::int64_t clock_ms_ = kClockStartMs;
   std::int64_t next_value_ = 0;
-  std::string last_log_ = "t-0";        ///< opened last, still open or not
-  std::vector<std::string> open_logs_;  ///< in the order of opening
+  std::map<std::string, std::int64_t> first_values_;  ///< by log, producer and sequences
+  std::string last_log_ = "t-0";                      ///< opened last, still open or not
+  std::vector<std::string> open_logs_;                ///< in the order of opening
   Json saved_ = Json::object();
   int held_ = 0;
   int failed_ = 0;
