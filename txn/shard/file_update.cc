@@ -146,18 +146,7 @@ Result<std::shared_ptr<File>> write_in_place(FileSystem& files, const std::strin
   ONCELOG_ASSERT(change.bytes && change.position);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
                      files.open(directory + '/' + change.name, OpenMode::kReadWrite));
-  // The part that extends the file comes first. A full disk then leaves the bytes that would be
-  // overwritten, which in a sidecar are the producers' append times.
-  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  const std::span<const std::byte> bytes = *change.bytes;
-  const auto existing = static_cast<std::size_t>(
-      std::clamp<std::int64_t>(stat.size - *change.position, 0, std::ssize(bytes)));
-  if (existing < bytes.size()) {
-    const std::int64_t end = *change.position + static_cast<std::int64_t>(existing);
-    ONCELOG_TRY(as_rewritable(file->write_at(end, bytes.subspan(existing))));
-  }
-  if (existing > 0)
-    ONCELOG_TRY(as_rewritable(file->write_at(*change.position, bytes.first(existing))));
+  ONCELOG_TRY(as_rewritable(file->write_at(*change.position, *change.bytes)));
   return file;
 }
 

@@ -47,7 +47,7 @@ Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& sha
                clock.monotonic_ns()},
       measurement_{options.reserve_bytes > 0 ? kMeasurementMs : 0, kChecksPerTick,
                    clock.monotonic_ns()} {
-  // The open has just expired producers. Those that it spared get a whole interval to retry.
+  // After a crash, the producers that an open has kept get a whole interval to retry.
   expiry_.has_run = true;
 }
 

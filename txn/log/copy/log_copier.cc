@@ -47,8 +47,7 @@ Result<bool> extend_copy(File& from, std::int64_t begin, std::int64_t end, File&
     if (begin < piece_end) return false;
     if (begin < end) ONCELOG_TRY(to.sync());
   }
-  // Retention uses the modification time for segments without timestamps, and recovery dates
-  // producers by it. So it must not be earlier than the last append.
+  // Retention uses the modification time for segments without timestamps.
   if (keeps_time && stat.modified_ms > 0) ONCELOG_TRY(to.set_modified_ms(stat.modified_ms));
   ONCELOG_TRY(to.sync());
   return true;
