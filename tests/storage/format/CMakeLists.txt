@@ -14,4 +14,5 @@ oncelog_add_tests(oncelog_format_tests unit
   control_record_test.cc
   legacy_batch_test.cc
   record_batch_test.cc
+  same_records_test.cc
   varint_test.cc)

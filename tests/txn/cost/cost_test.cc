@@ -34,6 +34,16 @@ void append_with_producer(Log& log, ProducerId id) {
   ASSERT_OK(log.append(std::move(builder).finish()));
 }
 
+/// A batch with the sequence and key of the log's last one, whose value consists of 'v'.
+Buffer duplicate_of_last(CostWorld& w, char filler) {
+  const auto number = static_cast<Sequence>(w.end() - 1);
+  RecordBatchBuilder builder({.producer = {7, 0}, .base_sequence = number});
+  builder.add({.timestamp_ms = SimClock::kStartMs,
+               .key = std::to_string(number / 2),
+               .value = std::string(CostWorld::kValueBytes, filler)});
+  return std::move(builder).finish();
+}
+
 constexpr std::array kLogReads{
     CostRow{"LogGetters",
             {0, 0, 0, 0},
@@ -105,10 +115,25 @@ constexpr std::array kLogChanges{
               ASSERT_OK(w.log().append(small_batch()));
               ASSERT_OK(w.log().flush());
             }},
+    CostRow{"AppendARetry",
+            {70, 70, 70, 70},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              EXPECT_TRUE(w.log().append(duplicate_of_last(w, 'v')).value().duplicate);
+            }},
+    CostRow{"AppendWithAReusedSequence",
+            {70, 70, 70, 70},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              EXPECT_ERROR(ErrorCode::kOutOfOrderSequence,
+                           w.log().append(duplicate_of_last(w, 'w')));
+            }},
     CostRow{"ExpireAProducer",
             {0, 0, 0, 0},
-            {2, 2, 2, 2},
-            {1, 1, 1, 1},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
             [](CostWorld& w) {
               RecordBatchBuilder batch({.producer = {99, 0}, .base_sequence = 0});
               batch.add({.timestamp_ms = SimClock::kStartMs, .key = "k"});
@@ -209,7 +234,7 @@ constexpr std::array kTruncations{
     CostRow{"TruncateAfterCheckpoint",
             {100, 100, 100, 100},
             {2, 3, 10, 3},
-            {13, 13, 13, 13},
+            {11, 11, 11, 11},
             [](CostWorld& w) {
               ASSERT_OK(w.log().append(small_batch()));
               w.restart_count();
@@ -218,12 +243,12 @@ constexpr std::array kTruncations{
     CostRow{"TruncateBeforeCheckpoint",
             {100, 300, 150, 100},
             {2, 2, 10, 3},
-            {13, 13, 13, 13},
+            {11, 11, 11, 11},
             [](CostWorld& w) { ASSERT_OK(w.log().truncate(w.end() - 1)); }},
     CostRow{"TruncateSealedSegment",
             {100, 300, 150, 100},
             {2, 2, 10, 3},
-            {14, 14, 14, 14},
+            {12, 12, 12, 12},
             [](CostWorld& w) {
               ASSERT_OK(w.log().roll());
               w.restart_count();
@@ -233,7 +258,7 @@ constexpr std::array kTruncations{
         "TruncateFetchedRanges",
         {100, 300, 150, 100},
         {2, 2, 10, 3},
-        {13, 13, 13, 13},
+        {11, 11, 11, 11},
         [](CostWorld& w) {
           FetchBuffer buffer;
           ASSERT_OK(w.log().fetch(
