@@ -99,7 +99,10 @@ final class ProducerRequests implements Requests {
         .setTransactionalId(hasId ? id : null);
     // Of two faults, Kafka reports a failed verification first, and oncelog the internal topic.
     for (String topic : dice.some(isTransactional ? dice::topic : dice::topicOrInternal)) {
-      var record = new SimpleRecord(TIMESTAMP, Utils.utf8("value " + dice.between(0, 99)));
+      int number = dice.between(0, 99);
+      // Transactional batches repeat sequence 0, which only Kafka accepts with another record.
+      var record =
+          new SimpleRecord(TIMESTAMP, Utils.utf8("value " + (isTransactional ? 0 : number)));
       MemoryRecords batch = isTransactional
           ? MemoryRecords.withTransactionalRecords(Compression.NONE, producer(id).producerId,
               producer(id).epoch, 0, record)

@@ -2,7 +2,9 @@ package oncelog.topics;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import oncelog.support.RawClient;
 import org.apache.kafka.common.Uuid;
@@ -59,6 +61,8 @@ final class RandomRequests {
   private final String prefix;
   private final long now;
   private final RawClient broker;
+  /** By producer id, epoch, first sequence and record count. */
+  private final Map<List<Integer>, SimpleRecord[]> firstRecords = new HashMap<>();
 
   RandomRequests(long seed, long now, RawClient broker) {
     random = new Random(seed);
@@ -227,8 +231,7 @@ final class RandomRequests {
     }
     Compression codec = Compression.of(any("none", "none", "gzip", "lz4", "zstd")).build();
     MemoryRecords batch = random.nextInt(4) > 0 ? MemoryRecords.withRecords(codec, records)
-        : MemoryRecords.withIdempotentRecords(codec, between(1, 2), (short) between(0, 1),
-            any(0, between(0, 3)), records);
+        : idempotent(codec, between(1, 2), between(0, 1), any(0, between(0, 3)), records);
     // Unlike Kafka, oncelog holds back a corrupt batch's successors; see RefusedProduceTest.
     if (rarely() && rarely() && !batch.firstBatch().hasProducerId()) {
       int last = batch.sizeInBytes() - 1;
@@ -241,6 +244,17 @@ final class RandomRequests {
     int version = between(3, 12);
     // Below version 7 zstd would be a second fault, which Kafka reports before invalid acks.
     return new Request(request, request.acks() == -1 ? version : Math.max(version, 7));
+  }
+
+  /** A duplicate gets the first batch's keys and values, because only Kafka accepts others. */
+  private MemoryRecords idempotent(Compression codec, int producerId, int epoch, int sequence,
+      SimpleRecord[] drawn) {
+    SimpleRecord[] first = firstRecords.computeIfAbsent(
+        List.of(producerId, epoch, sequence, drawn.length), unused -> drawn);
+    var records = new SimpleRecord[drawn.length];
+    Arrays.setAll(records, i -> new SimpleRecord(
+        drawn[i].timestamp(), first[i].key(), first[i].value(), first[i].headers()));
+    return MemoryRecords.withIdempotentRecords(codec, producerId, (short) epoch, sequence, records);
   }
 
   private Request fetch() throws IOException {
