@@ -1,4 +1,4 @@
-// Command clients is the program of ClientProgramsTest for sarama and franz-go.
+// Command clients has the tests' programs for sarama and franz-go.
 package main
 
 import (
@@ -51,6 +51,10 @@ func must[T any](value T, err error) T {
 func main() {
 	if len(os.Args) == 4 && os.Args[1] == "franz-go-copier" {
 		copyForever(os.Args[2], os.Args[3])
+	}
+	if len(os.Args) >= 5 && strings.HasSuffix(os.Args[1], "-sender") {
+		send(os.Args[1], os.Args[2:])
+		return
 	}
 	var login *saslSSL
 	if len(os.Args) == 7 {

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * </ol>
  */
 class ClientProgramsTest {
-  private static final Path LAUNCHER = Env.source().resolve("tests/kafka/clients/run");
+  static final Path LAUNCHER = Env.source().resolve("tests/kafka/clients/run");
 
   @RegisterExtension final Sandbox box = new Sandbox();
 

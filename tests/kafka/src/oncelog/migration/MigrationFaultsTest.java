@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import oncelog.support.FaultyProxy;
 import oncelog.support.Outcome;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
