@@ -120,7 +120,8 @@ Status check_open_transaction(const std::string& data_dir) {
   return store->close();
 }
 
-Status check_expired_producer(const std::string& data_dir, const std::string& expected_records) {
+Status check_expired_producer(const std::string& data_dir, const std::string& expected_records,
+                              const std::vector<ProducerId>& expected_producers) {
   SCOPED_TRACE(data_dir);
   ONCELOG_TRY_ASSIGN(const auto store, Store::open({.data_dirs = {data_dir}}));
   ONCELOG_TRY_ASSIGN(const auto log, store->open_log_with({"orders", 0}, {}));
@@ -131,7 +132,7 @@ Status check_expired_producer(const std::string& data_dir, const std::string& ex
   producers.reserve(state.producers.size());
   for (const ProducerInfo& producer : state.producers)
     producers.push_back(producer.producer_id);
-  EXPECT_EQ(producers, std::vector<ProducerId>{8});
+  EXPECT_EQ(producers, expected_producers);
   return store->close();
 }
 

@@ -124,9 +124,10 @@ TEST_F(Compatibility, ReadsRelease019) {
   expect_losses_of_tables_reported();
   expect_broker_files_read();
   // A kill after a later checkpoint, and power losses in two truncations that have removed nothing.
-  for (const char* data_dir : {"sidecar-records", "sidecar-second"})
-    EXPECT_OK(check_expired_producer(data_dir, "0:null=0 1:null=1 2:null=2 3:null=3 "));
-  EXPECT_OK(check_expired_producer("sidecar-renamed", "3:null=3 "));
+  const std::string all = "0:null=0 1:null=1 2:null=2 3:null=3 ";
+  EXPECT_OK(check_expired_producer("sidecar-records", all, {8}));
+  EXPECT_OK(check_expired_producer("sidecar-second", all, {7, 8}));
+  EXPECT_OK(check_expired_producer("sidecar-renamed", "3:null=3 ", {7, 8}));
 }
 
 }  // namespace

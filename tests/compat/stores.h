@@ -18,8 +18,10 @@ Result<std::string> committed_records(const Log& log);
 /// and the last is open.
 Status check_open_transaction(const std::string& data_dir);
 
-/// orders-0 has batches of the producers 7 and 8. Only the sidecar shows that 7 has expired.
-Status check_expired_producer(const std::string& data_dir, const std::string& expected_records);
+/// orders-0 has batches of the producers 7 and 8. Only the sidecar shows that 7 has expired, so
+/// an open that replays its batches remembers it.
+Status check_expired_producer(const std::string& data_dir, const std::string& expected_records,
+                              const std::vector<ProducerId>& expected_producers);
 
 struct PartitionedStore {
   std::vector<std::string> data_dirs;

@@ -1,12 +1,14 @@
 // Carrying out the operations of golden cases.
 #include "tests/golden/replay.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
 #include "storage/base/base64.h"
+#include "tests/support/assert_ok.h"
 #include "tests/support/waiting.h"
 
 namespace oncelog::test {
@@ -34,15 +36,33 @@ ErrorCode code_of(const std::string& exception) {
   return found->second;
 }
 
-Status replay_append(const json& op, Log& log) {
+Buffer batch_of(const json& op) {
+  return Buffer(decode_base64(op.at("batch").get<std::string>()).value());
+}
+
+/// The append that stored the batch for which Kafka took `op` as a duplicate, or else `op`.
+const json& original_of(const json& op, const json& ops, Offset log_end) {
+  const auto last = op.value<Offset>("lastOffset", -1);
+  if (last < 0 || last >= log_end) return op;
+  return *std::find_if(ops.begin(), ops.end(), [last](const json& earlier) {
+    return earlier.value<Offset>("lastOffset", -1) == last;
+  });
+}
+
+Status replay_append(const json& op, const json& ops, Log& log) {
   AppendOptions options;
   if (op.at("origin") == "COORDINATOR") options.origin = AppendOrigin::kCoordinator;
   if (op.at("origin") == "REPLICATION") options.origin = AppendOrigin::kReplica;
   options.leader_epoch = op.at("leaderEpoch").get<LeaderEpoch>();
   const Offset end = log.offsets().log_end;
+  // Kafka compares only the sequences, and the fixtures repeat them with other records. oncelog
+  // refuses those, and gives Kafka's answer to a retry of the original.
+  const json& original = original_of(op, ops, end);
+  if (original.at("batch") != op.at("batch")) {
+    EXPECT_ERROR(ErrorCode::kOutOfOrderSequence, log.append(batch_of(op), options));
+  }
 
-  const Result<AppendResult> result =
-      log.append(Buffer(decode_base64(op.at("batch").get<std::string>()).value()), options);
+  const Result<AppendResult> result = log.append(batch_of(original), options);
 
   if (!result.ok()) return result.error();
   const auto last = op.value<Offset>("lastOffset", -1);
@@ -63,9 +83,9 @@ Status replay_compaction(const json& op, Log& log) {
   return {};
 }
 
-Status replay_operation(const json& op, Log& log) {
+Status replay_operation(const json& op, const json& ops, Log& log) {
   const std::string kind = op.at("op").get<std::string>();
-  if (kind == "append") return replay_append(op, log);
+  if (kind == "append") return replay_append(op, ops, log);
   if (kind == "clean") return replay_compaction(op, log);
   if (kind == "becomeLeader") return log.assign_leader_epoch(op.at("epoch").get<LeaderEpoch>());
   if (kind == "truncateTo") return log.truncate(op.at("offset").get<Offset>());
@@ -104,7 +124,7 @@ void replay_operations(const GoldenCase& golden, Log& log,
     SCOPED_TRACE(op.dump());
     set_clock(op.at("timeMs").get<TimestampMs>());
 
-    const Status status = replay_operation(op, log);
+    const Status status = replay_operation(op, ops, log);
 
     if (op.contains("error")) {
       ASSERT_FALSE(status.ok());

@@ -121,7 +121,7 @@ TEST_F(KeptHashes, EndTheSidecar) {
 
   const std::vector<std::byte> with = encode_sidecar(sidecar);
 
-  EXPECT_EQ(load_be<std::int32_t>(with, 8), 5);
+  EXPECT_EQ(load_be<std::int32_t>(with, 8), 6);
   ASSERT_EQ(with.size(), without.size() + 72);
   const std::size_t last = with.size() - 36;
   EXPECT_EQ(

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "index/sidecar_file.h"
 #include "storage/base/endian.h"
 #include "tests/index/bytes.h"
 #include "tests/index/producer_inputs.h"
@@ -57,6 +58,8 @@ Sidecar example() {
   state.replay(data_batch({.producer_id = 9, .offset = 39, .transactional = true}));
   state.replay(marker_batch({.producer_id = 8, .epoch = 2, .offset = 40}));
   sidecar.producers = list_producers(state);
+  sidecar.producers[0].second.last_append_ms = 1700000000123;
+  sidecar.producers[1].second.last_append_ms = 0;
   sidecar.snapshots = {21, 41};
   sidecar.sealed[2].aborted_hash = 77;
   sidecar.epochs.assign(3, 2);
@@ -77,6 +80,28 @@ std::vector<std::byte> sealed_sidecar(std::vector<std::byte> bytes) {
   return bytes;
 }
 
+/// The bytes of `example` in a version whose producers have no append time.
+std::vector<std::byte> example_of_version(std::int32_t version) {
+  const Sidecar sidecar = example();
+  auto bytes = encode_sidecar(sidecar);
+  auto producer = static_cast<std::ptrdiff_t>(kActiveAt + 181);
+  for (const auto& [id, entry] : sidecar.producers) {
+    bytes.erase(bytes.begin() + producer + 30, bytes.begin() + producer + 38);
+    producer += 31 + entry.batch_count * 24;
+  }
+  store_be(std::span(bytes), 8, version);
+  return bytes;
+}
+
+/// The comparison of sidecars ignores these.
+std::vector<TimestampMs> append_times_of(const Sidecar& sidecar) {
+  std::vector<TimestampMs> times;
+  times.reserve(sidecar.producers.size());
+  for (const auto& [id, entry] : sidecar.producers)
+    times.push_back(entry.last_append_ms);
+  return times;
+}
+
 TEST(Sidecar, RoundTripsAllFields) {
   const Sidecar sidecar = example();
 
@@ -85,13 +110,31 @@ TEST(Sidecar, RoundTripsAllFields) {
   ASSERT_TRUE(decoded.ok()) << to_string(decoded.error());
   EXPECT_EQ(*decoded, sidecar);
   EXPECT_EQ(decoded->producers[0].second.cached().size(), 5U);
+  EXPECT_EQ(append_times_of(*decoded), (std::vector<TimestampMs>{1700000000123, 0, kNoTimestamp}));
+}
+
+TEST(Sidecar, AnAppendedCheckpointHasItsOwnAppendTimes) {
+  Sidecar sidecar = example();
+  StoredSidecar stored;
+  std::vector<std::byte> bytes = encode_sidecar_write(sidecar, nullptr, nullptr, stored).bytes;
+  sidecar.producers[0].second.last_append_ms += 1000;
+  const SidecarWrite record = encode_sidecar_write(sidecar, nullptr, nullptr, stored);
+  ASSERT_EQ(record.position, std::ssize(bytes));
+  bytes.insert(bytes.end(), record.bytes.begin(), record.bytes.end());
+
+  const SidecarFile whole = decode_sidecar_file(bytes).value();
+  EXPECT_EQ(append_times_of(whole.sidecar), append_times_of(sidecar));
+  EXPECT_FALSE(whole.has_invalid_end);
+  bytes.pop_back();
+  const SidecarFile torn = decode_sidecar_file(bytes).value();
+  EXPECT_EQ(append_times_of(torn.sidecar), append_times_of(example()));
+  EXPECT_TRUE(torn.has_invalid_end);
 }
 
 TEST(Sidecar, ReadsVersion3WithoutHashesAndEpochs) {
   Sidecar expected = example();
-  auto bytes = encode_sidecar(expected);
+  auto bytes = example_of_version(3);
   bytes.resize(bytes.size() - kAfterVersion3Bytes);
-  store_be(std::span(bytes), 8, std::int32_t{3});
   expected.sealed[2].aborted_hash = 0;
   expected.epochs.clear();
 
@@ -101,11 +144,18 @@ TEST(Sidecar, ReadsVersion3WithoutHashesAndEpochs) {
 }
 
 TEST(Sidecar, ReadsVersion4WithoutRecentBatches) {
-  auto bytes = encode_sidecar(example());
+  auto bytes = example_of_version(4);
   bytes.resize(bytes.size() - 4);
-  store_be(std::span(bytes), 8, std::int32_t{4});
 
   EXPECT_EQ(decode_sidecar(sealed_sidecar(bytes)).value(), example());
+}
+
+// tests/compat/sidecar_times_test.cc has the times that follow such a sidecar in its file.
+TEST(Sidecar, ReadsVersion5WithoutAppendTimes) {
+  const Sidecar decoded = decode_sidecar(sealed_sidecar(example_of_version(5))).value();
+
+  EXPECT_EQ(decoded, example());
+  EXPECT_EQ(append_times_of(decoded), std::vector<TimestampMs>(3, kNoTimestamp));
 }
 
 TEST(Sidecar, RoundTripsAnEmptyLog) {
@@ -119,7 +169,7 @@ TEST(Sidecar, HasTheBytesOfItsTable) {
 
   EXPECT_EQ(bytes[0], std::byte{'O'});
   EXPECT_EQ(bytes[7], std::byte{'1'});
-  EXPECT_EQ(load_be<std::int32_t>(bytes, 8), 5);
+  EXPECT_EQ(load_be<std::int32_t>(bytes, 8), 6);
   EXPECT_EQ(load_be<std::uint64_t>(bytes, 12), xxh3_64(std::span(bytes).subspan(20)));
   EXPECT_EQ(load_be<Offset>(bytes, 20), 2);
   EXPECT_EQ(load_be<std::uint32_t>(bytes, 28), 3U);
@@ -137,8 +187,9 @@ TEST(Sidecar, HasTheBytesOfItsTable) {
   EXPECT_EQ(load_be<Offset>(bytes, active + 169), 21);
   EXPECT_EQ(load_be<std::uint32_t>(bytes, active + 177), 3U);
   EXPECT_EQ(load_be<ProducerId>(bytes, active + 181), 7);
-  EXPECT_EQ(bytes[active + 181 + 30], std::byte{5});
-  EXPECT_EQ(bytes.size(), active + 181 + 3 * 31 + 6 * 24 + 4 + 2 * 8 + kAfterVersion3Bytes);
+  EXPECT_EQ(load_be<TimestampMs>(bytes, active + 181 + 30), 1700000000123);
+  EXPECT_EQ(bytes[active + 181 + 38], std::byte{5});
+  EXPECT_EQ(bytes.size(), active + 181 + 3 * 39 + 6 * 24 + 4 + 2 * 8 + kAfterVersion3Bytes);
 }
 
 TEST(Sidecar, RefusesEveryCutAndEveryFlippedBit) {
@@ -197,7 +248,7 @@ TEST(Sidecar, RefusesNumbersThatCannotBe) {
 
 TEST(Sidecar, RefusesMoreBatchesThanAProducerKeeps) {
   auto bytes = encode_sidecar(example());
-  bytes[kActiveAt + 181 + 30] = std::byte{6};
+  bytes[kActiveAt + 181 + 38] = std::byte{6};
   EXPECT_FALSE(decode_sidecar(sealed_sidecar(bytes)).ok());
 }
 

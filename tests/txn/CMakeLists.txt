@@ -6,6 +6,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   append/log_fsync_test.cc
   append/log_idempotence_test.cc
   append/producer_expiry_test.cc
+  append/producer_times_test.cc
   log/log_start_truncation_test.cc
   log/rebuilt_state_test.cc
   log/rebuilt_transactions_test.cc
@@ -64,6 +65,13 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/shared_directory_test.cc
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
+
+# Batches that have the sequences of an earlier one.
+oncelog_add_tests(oncelog_duplicate_tests unit
+  append/duplicate_records_test.cc
+  append/duplicate_timing_test.cc
+  compaction/compaction_support.cc)
+target_link_libraries(oncelog_duplicate_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # What each reader of segments does with corrupt bytes, and operations that overlap.
 oncelog_add_tests(oncelog_corruption_tests unit

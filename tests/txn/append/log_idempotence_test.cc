@@ -101,16 +101,15 @@ TEST(LogIdempotence, H010AnUnknownProducerMayStartAnywhere) {
   EXPECT_EQ(must_append(*log, data(0, 15)), 9);
 }
 
-TEST(LogIdempotence, H011ASequenceUsedAgainAfterAnAbortIsADuplicate) {
+TEST(LogIdempotence, H011ASequenceUsedAgainAfterAnAbortIsRefusedForOtherRecords) {
   SimStore store;
   const std::shared_ptr<Log> log = store.open_log();
   must_append(*log, data(0, 42, 1, true));
   must_append(*log, make_marker(7, 0, ControlType::kAbort), as_coordinator());
-  expect_duplicate(
-      *log,
-      make_batch(
-          {.producer_id = 7, .epoch = 0, .sequence = 42, .transactional = true, .value = "other"}),
-      0, 0);
+  const BatchSpec other{
+      .producer_id = 7, .epoch = 0, .sequence = 42, .transactional = true, .value = "other"};
+  EXPECT_EQ(refusal(*log, make_batch(other)), ErrorCode::kOutOfOrderSequence);
+  expect_duplicate(*log, data(0, 42, 1, true), 0, 0);
   EXPECT_EQ(log->offsets().log_end, 2);
 }
 

@@ -56,11 +56,21 @@ class ProducerHistory : public ::testing::Test {
     return std::move(builder).finish();
   }
   void put(int records = 1) { ASSERT_OK(log_->append(batch({}, now(), records))); }
+  /// The id and the sequence determine its record, so a second such batch is a retry.
+  static Buffer batch_of(ProducerId id, Sequence sequence, TimestampMs timestamp) {
+    RecordBatchBuilder builder({.producer = {id, 0}, .base_sequence = sequence});
+    const std::string key = std::to_string(id) + '/' + std::to_string(sequence);
+    const std::string value(100, 'v');
+    builder.add({.timestamp_ms = timestamp, .key = key, .value = value});
+    return std::move(builder).finish();
+  }
   /// Returns whether the log took the batch for a retry.
-  bool send(Log& log, ProducerId id, Sequence sequence, TimestampMs timestamp) {
-    return log.append(batch({.producer = {id, 0}, .base_sequence = sequence}, timestamp))
-        .value()
-        .duplicate;
+  static bool send(Log& log, ProducerId id, Sequence sequence, TimestampMs timestamp) {
+    return log.append(batch_of(id, sequence, timestamp)).value().duplicate;
+  }
+  /// Sends a new record with the producer's first sequence.
+  Result<AppendResult> reuse(Log& log, ProducerId id) {
+    return log.append(batch({.producer = {id, 0}, .base_sequence = 0}, now()));
   }
   bool send(ProducerId id, Sequence sequence = 0) { return send(*log_, id, sequence, now()); }
   void put_in_transaction(Sequence sequence = 0) {

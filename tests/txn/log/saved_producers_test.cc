@@ -35,6 +35,7 @@ class SavedProducers : public ProducerHistory {
     machine_.kill();
     remove_files(".snapshot");
     fail_writes("*snapshot*", ENOSPC);
+    fail_writes("*sidecar*", ENOSPC);
     start();
     machine_.faults().clear();
   }
@@ -101,10 +102,10 @@ TEST_F(SavedProducers, RetentionAndAKillDoNotRenewAnIdleOne) {
   delete_below(2);
   pass_hours(10);
   start();
-  EXPECT_FALSE(send(1));
+  EXPECT_EQ(log_->expire_producers().value(), 1U);
 }
 
-TEST_F(SavedProducers, TheSaveOfRetentionSparesOnlyThoseThatARecoveryWouldHaveReplayed) {
+TEST_F(SavedProducers, AfterTheSaveOfRetentionACrashExpiresAndRenewsNone) {
   ASSERT_FALSE(send(1));
   restart();
   ASSERT_FALSE(send(2));
@@ -114,48 +115,25 @@ TEST_F(SavedProducers, TheSaveOfRetentionSparesOnlyThoseThatARecoveryWouldHaveRe
   delete_below(2);
   pass_hours(48);
   start();
-  EXPECT_FALSE(send(1));
-  EXPECT_FALSE(send(2));
+  for (const ProducerId id : {1, 2})  // they are due to expire, and their batches are deleted
+    EXPECT_ERROR(ErrorCode::kOutOfOrderSequence, reuse(*log_, id));
   EXPECT_TRUE(send(3));
+  EXPECT_EQ(log_->expire_producers().value(), 3U);
 }
 
-TEST_F(SavedProducers, APeriodicSaveEndsTheSparingOfRetentionIfAnIdleSaveIsTooLarge) {
-  machine_.options().background = true;
-  options_.segment_bytes = 1 << 20;
-  for (const bool restarts : {false, true}) {
-    restart();
-    put();
-    const Offset kept = log_->offsets().log_end;
-    roll();
-    const ProducerId first = restarts ? 1001 : 1;
-    for (ProducerId id = first; id < first + 500; ++id)
-      ASSERT_FALSE(send(id));
-    delete_below(kept);
-    if (restarts) start();
-    for (int minute = 0; minute < 4 * 60; ++minute) {
-      machine_.io().clock().advance_ms(60'000);
-      machine_.store().poll(100'000'000);
-    }
-    pass_hours(48);
-    start();
-    EXPECT_FALSE(send(first)) << restarts;
-  }
-}
-
-TEST_F(SavedProducers, ASaveSparesAnAppendThatIsNotAcknowledgedYet) {
+TEST_F(SavedProducers, ASaveCoversAnAppendThatIsNotAcknowledgedYet) {
   machine_.options().commit = CommitStrategy::kPerLog;
   restart();
   ASSERT_FALSE(send(2));
   ASSERT_OK(machine_.faults().add({.on = FaultPoint::kWrite, .file = "*.log", .delay_ms = 1000}));
   options_.unsynced_bytes_max *= 2;  // the change saves the sidecar
-  log_->append(batch({.producer = {1, 0}, .base_sequence = 0}, now()), {},
-               [](const Result<AppendResult>&) {});
+  log_->append(batch_of(1, 0, now()), {}, [](const Result<AppendResult>&) {});
   ASSERT_OK(log_->set_options(options_));
   pass_hours(48);
   start();
   EXPECT_EQ(log_->recovery_report().bytes_scanned, 0);
   EXPECT_TRUE(send(1));
-  EXPECT_FALSE(send(2));
+  EXPECT_TRUE(send(2));
 }
 
 TEST_F(SavedProducers, ABackupHasThoseThatOnlyTheSidecarShows) {
@@ -211,15 +189,17 @@ TEST_F(SavedProducers, TheCloseOfALogWithoutBatchesLeavesASnapshotOfThem) {
   EXPECT_TRUE(send(1));
 }
 
-TEST_F(SavedProducers, ALogThatRestartsEmptyRevivesNoneThatExpiredSince) {
+TEST_F(SavedProducers, ALogThatRestartsEmptyRefusesTheSequenceOfOneThatExpiredSince) {
   append_producer_and_wide_batch();
   ASSERT_OK(log_->truncate(2));
   delete_below(2);
   pass_hours(25);
   ASSERT_EQ(log_->expire_producers().value(), 1U);
-  machine_.for_each_crash_state(
-      [this] { start(); },
-      [this](SimMachine& crashed) { EXPECT_FALSE(send(*open_on(crashed), 1, 0, now())); });
+  machine_.for_each_crash_state([this] { start(); },
+                                [this](SimMachine& crashed) {
+                                  EXPECT_ERROR(ErrorCode::kOutOfOrderSequence,
+                                               reuse(*open_on(crashed), 1));
+                                });
 }
 
 TEST_F(SavedProducers, ATruncationToALogStartInsideABatchKeepsThemWhereverItCrashes) {
@@ -239,20 +219,22 @@ TEST_F(SavedProducers, SuchATruncationKeepsThoseThatOnlyTheSidecarShows) {
       [this](SimMachine& crashed) { EXPECT_TRUE(send(*open_on(crashed), 1, 0, now())); });
 }
 
-TEST_F(SavedProducers, AnInterruptedTruncationDoesNotSpareThoseOfDeletedSegments) {
-  ASSERT_FALSE(send(1));
-  roll();
+TEST_F(SavedProducers, AnInterruptedTruncationKeepsTheTimesThatOnlyTheSidecarShows) {
+  leave_producer_unsaved();
+  delete_below(1);
   put(3);
-  restart();
   delete_below(3);
-  restart();
-  const TimestampMs later_ms = now() + (48 * 3'600'000LL);
-  machine_.for_each_crash_state([this] { ASSERT_OK(log_->truncate_fully(4)); },
-                                [&](SimMachine& crashed) {
-                                  auto& clock = crashed.io().clock();
-                                  clock.advance_ms(later_ms - clock.wall_ms());
-                                  EXPECT_FALSE(send(*open_on(crashed), 1, 0, later_ms));
-                                });
+  pass_hours(48);
+  int restored = 0;
+  const auto check = [&](SimMachine& crashed) {
+    const bool is_renamed = crashed.paths_with("/oncelog.sidecar").empty();
+    const std::shared_ptr<Log> log = open_on(crashed);
+    if (!is_renamed || log->offsets().log_end != 5) return;
+    ++restored;
+    EXPECT_EQ(log->expire_producers().value(), 1U);
+  };
+  machine_.for_each_crash_state([this] { ASSERT_OK(log_->truncate_fully(3)); }, check);
+  EXPECT_GT(restored, 0);
 }
 
 TEST_F(SavedProducers, AnInterruptedTruncationDoesNotKeepTheEffectOfARemovedMarker) {
@@ -298,18 +280,16 @@ TEST_F(SavedProducers, AFullTruncationDropsThemWhereverItCrashes) {
   EXPECT_GT(restarted, 0);
 }
 
-TEST_F(SavedProducers, ATruncationOfALongSecondUseDoesNotReviveTheFirst) {
+TEST_F(SavedProducers, AfterATruncationOfALongSecondUseTheFirstOnesSequenceIsRefused) {
   ASSERT_FALSE(send(1));
   roll();
   pass_hours(25);
   ASSERT_EQ(log_->expire_producers().value(), 1U);
-  put(6000);
-  put(6000);  // together more than a truncation reads unless it has a reason
   for (Sequence sequence = 0; sequence < 8; ++sequence)
     ASSERT_FALSE(send(1, sequence));
   restart();  // moves the sidecar's checkpoint past the truncation
   ASSERT_OK(log_->truncate(1));
-  EXPECT_FALSE(send(1));
+  EXPECT_ERROR(ErrorCode::kOutOfOrderSequence, reuse(*log_, 1));
 }
 
 TEST_F(SavedProducers, ATruncationOfManyBatchesKeepsAProducerWithOldTimestamps) {
@@ -319,19 +299,17 @@ TEST_F(SavedProducers, ATruncationOfManyBatchesKeepsAProducerWithOldTimestamps) 
   EXPECT_TRUE(send(*log_, 1, 0, kLongAgo));
 }
 
-TEST_F(SavedProducers, ACopyWithoutASidecarDatesThemByTheSourcesFiles) {
+TEST_F(SavedProducers, ACopyWithoutASidecarGivesThemTheCurrentTime) {
   ASSERT_FALSE(send(*log_, 1, 0, kLongAgo));
-  roll();
-  pass_hours(20);
-  ASSERT_FALSE(send(*log_, 2, 0, kLongAgo));
   ASSERT_OK(machine_.store().close());
   remove_files("sidecar");
-  pass_hours(3);
+  pass_hours(30);
   ASSERT_OK(copy_partition_directory(machine_.io(), "/a/t-0", "/copy"));
-  pass_hours(2);
+  pass_hours(23);
   start("/copy");
-  EXPECT_FALSE(send(*log_, 1, 0, kLongAgo));
-  EXPECT_TRUE(send(*log_, 2, 0, kLongAgo));
+  EXPECT_EQ(log_->expire_producers().value(), 0U);
+  pass_hours(1);
+  EXPECT_EQ(log_->expire_producers().value(), 1U);
 }
 
 TEST_F(SavedProducers, AMoveDoesNotBackdateBatchesThatAreOnlyInTheJournal) {
