@@ -19,6 +19,10 @@ ENDS_WITHOUT_COMMIT = "|".join(
 )
 LINGERING_OPEN = r"Producer\.open(?!.* (transactional_id|reopen)=) .*linger_ms="
 SEND = r"Producer\.send(_to)?\b"
+SAME_SEQUENCES = ("partition", "batch.producer.id", "batch.producer.epoch", "count")
+RECORD_FIELDS = ("key", "value", "headers")
+APPEND = r"Log\.append .*batch\.producer\.id=|append_marker|Producer\.send|Table\.(put|erase)"
+OPEN = r"(Backend|Store)\.open\b"
 
 
 def keeps_journaled_records(found: Difference) -> bool:
@@ -80,6 +84,37 @@ def keeps_retention_off(found: Difference) -> bool:
     return any(has_steps(found, listing, replacement, listing) for listing in listings)
 
 
+def reuses_sequence(found: Difference) -> bool:
+    """The last batch has the producer and size of an earlier one, and other records."""
+    *earlier, last = (step.arguments for step in found.program if step.call == "Log.append")
+    if "batch.producer.id" not in last or last.get("batch.base_sequence") == "next":
+        return False
+    return any(
+        all(first.get(name) == last.get(name) for name in SAME_SEQUENCES)
+        and any(first.get(name) != last.get(name) for name in RECORD_FIELDS)
+        for first in earlier
+    )
+
+
+def opens_after_kill(found: Difference) -> bool:
+    calls = " ".join(step.call for step in found.program)
+    return bool(re.search(r"(Backend|Store)\.open (?:(?!Backend\.close)\S+ )*exit .*\.open", calls))
+
+
+def remembers_idle_producer(found: Difference) -> bool:
+    """The previous release expired it in a truncation, or in an open after a kill."""
+    if has_steps(found, APPEND, r"wait|traffic", r"Log\.truncate\b"):
+        return True
+    is_idle = has_steps(found, APPEND, r"wait|traffic")
+    return is_idle and has_steps(found, APPEND, "exit", OPEN) and opens_after_kill(found)
+
+
+def remembers_expired_batches(found: Difference) -> bool:
+    """An id was used again after its expiry, and the replay has found the earlier batches too."""
+    is_reused = has_steps(found, APPEND, r"wait|traffic", APPEND, "exit", OPEN)
+    return is_reused and opens_after_kill(found) and found.current.endswith(" " + found.previous)
+
+
 RULES: list[Rule] = [
     Rule(
         "if their segment had no timestamp, or one in the future",
@@ -122,5 +157,20 @@ RULES: list[Rule] = [
         "Records are kept until someone sets a [retention]",
         r"observe settings\.retention\.ms: \d+ -> -1",
         keeps_retention_off,
+    ),
+    Rule(
+        "The log now [compares the records]",
+        r"Log\.append result\.status: ok -> OUT_OF_ORDER_SEQUENCE_NUMBER",
+        reuses_sequence,
+    ),
+    Rule(
+        "an id can be remembered after it would have expired",
+        r"observe log\.producer\.state: \(absent\) -> value",
+        remembers_idle_producer,
+    ),
+    Rule(
+        "a crash can bring the producers back",
+        r"observe log\.producer\.batches: value -> value",
+        remembers_expired_batches,
     ),
 ]

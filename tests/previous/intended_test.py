@@ -76,6 +76,36 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         ("86400000;observe", "3600000;observe"),
         ("604800000 | -1", "-1 | 604800000"),
     ],
+    "Log.append batch.producer.id=7;Log.append batch.producer.id=7 value=w"
+    " | result.status | ok | OUT_OF_ORDER_SEQUENCE_NUMBER": [
+        (" value=w", ""),
+        ("value=w", "timestamp_ms=5"),
+        ("value=w", "batch.codec=kGzip"),
+        ("value=w", "value=w batch.base_sequence=next"),
+        ("value=w", "value=w count=2"),
+        ("value=w", "value=w batch.producer.epoch=1"),
+        ("=7 value", "=8 value"),
+        ("OUT_OF_ORDER_SEQUENCE_NUMBER", "BUSY"),
+    ],
+    "Backend.open;Producer.send;exit;wait;Backend.open;observe"
+    " | log[a-0].producer[7].state | (absent) | 0/-1/5/-1": [
+        ("exit;", "Backend.close;exit;"),
+        ("wait;", ""),
+        ("Producer.send;", ""),
+        ("(absent) | 0/-1/5/-1", "0/-1/5/-1 | (absent)"),
+    ],
+    "Producer.send;wait;Log.truncate;observe | log[a-0].producer[7].state | (absent) | 0/-1/5/-1": [
+        ("wait;", ""),
+        ("truncate", "truncate_fully"),
+        ("Log.truncate", "Log.expire_producers"),
+    ],
+    "Store.open;Log.append batch.producer.id=7;wait;Log.append batch.producer.id=7;exit;Store.open;"
+    "observe | log[a-0].producer[7].batches | 0/0/2 | 0/0/0 0/0/2": [
+        ("exit;", "Backend.close;exit;"),
+        ("wait;", ""),
+        ("0/0/0 0/0/2", "0/0/0"),
+        ("0/0/2 | 0/0/0 0/0/2", "0/0/0 0/0/2 | 0/0/2"),
+    ],
 }
 
 

@@ -48,8 +48,8 @@ bool was_closed(Machine& machine, const StoreOptions& options) {
   return machine.disk().read_file(options.data_dirs.at(0) + "/.kafka_cleanshutdown").ok();
 }
 
-/// Recovery spares the producers that it replays, and those depend on the time of the last
-/// checkpoint. The next expiry removes that difference.
+/// The producers that an open keeps after a kill depend on the time of the last checkpoint. The
+/// next expiry removes that difference, except for those that the open has renewed.
 void expire_replayed_producers(Process& process) {
   process.settle();
   for (const auto& log : process.logs())
