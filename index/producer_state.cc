@@ -17,6 +17,22 @@ VerificationGuard next_guard() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
+/// Whether `rebuilt` describes a use of the id that had expired before `known` began. A step back
+/// in the sequence is no proof by itself, because a coordinator's batches all start at sequence 0.
+bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
+                    const ProducerStateOptions& options) {
+  if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0) return false;
+  const TimestampMs known_ms =
+      std::max({known.last_timestamp, known.last_append_ms, TimestampMs{0}});
+  if (!ExpiryRule(known_ms, options).is_old(rebuilt.last_timestamp)) return false;
+  const ProducerBatch* previous = &rebuilt.cached().back();
+  for (const ProducerBatch& batch : known.cached()) {
+    if (batch.last_offset <= previous->last_offset) continue;
+    if (batch.restarts_after(*std::exchange(previous, &batch))) return true;
+  }
+  return false;
+}
+
 bool has_expired(const KnownProducer& producer, const ExpiryRule& rule) {
   return rule.has_expired(producer.has_open_txn(), producer.last_timestamp,
                           producer.last_append_ms());
@@ -190,7 +206,8 @@ void ProducerState::inherit_expiry(const Lookup& find_known) {
   producers_.change_each([&](KnownProducer& producer) {
     if (producer.has_open_txn()) return;
     const std::optional<ProducerEntry> known = find_known(producer.id);
-    if (!known) {
+    // With the time of the later use, an earlier one would pass for active.
+    if (!known || is_earlier_use(producer.entry(), *known, options_)) {
       expired.push_back(producer.id);
     } else if (known->last_append_ms != kNoTimestamp) {
       producer.set_activity(kNoOffset, known->last_append_ms);

@@ -388,7 +388,6 @@ Status Analysis::check_overlap(std::size_t i, const ScannedBatch& batch) const {
 }
 
 Status Analysis::finish_segment(std::size_t i, SegmentPass& pass, bool sealed) {
-  ONCELOG_ASSERT(!sealed || i + 1 < plan_->segments.size());
   ONCELOG_TRY(indexes_.finish_pass(i, pass, sealed));
   SegmentPlan& segment = plan_->segments[i];
   const Offset durable = plan_->checkpointed.recovery_point.value_or(0);

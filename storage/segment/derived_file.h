@@ -23,8 +23,8 @@ namespace oncelog {
 /// Temporary files are recognised by the prefix alone.
 std::string temp_file_name(std::string_view name);
 /// The name of a file's new contents until they are durable. It is the temporary name, except for
-/// the sidecar. A truncation renames the old sidecar to that name, where it is the only record of
-/// which producers had expired, so its successor has the prefix twice.
+/// the sidecar. A truncation renames the old sidecar to that name, where it can be the only record
+/// of deleted segments' producers, so its successor has the prefix twice.
 std::string staged_file_name(std::string_view name);
 
 /// Replaces `directory`/`name`. If `sync_directory` is false, the caller must sync the directory

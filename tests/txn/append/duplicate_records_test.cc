@@ -340,6 +340,32 @@ TEST_P(DuplicateRecords, ThatAreGonePassWhileATransactionIsOpen) {
   EXPECT_TRUE(is_duplicate_of(0, batch(0, {.transactional = true})));
 }
 
+TEST_P(DuplicateRecords, OfAnExpiredUseOfTheIdStayForgottenIfItsNextBatchIsDiscarded) {
+  start();
+  must_append(*log_, batch(0));
+  must_append(*log_, make_batch({}));
+  ASSERT_OK(log_->delete_records(2));
+  clock().advance_ms(options_.producer_expiration_ms);
+  ASSERT_EQ(log_->expire_producers().value(), 1U);
+  ASSERT_EQ(log_->append(other_batch(0)).value().first_offset, 3);
+
+  ASSERT_OK(log_->truncate(3));
+
+  EXPECT_EQ(log_->append(other_batch(0)).value().first_offset, 3);
+  EXPECT_EQ(log_->offsets().log_end, 5);
+}
+
+TEST_P(DuplicateRecords, AreNotGoneIfTheyExceedALoweredDecodingLimit) {
+  const std::int64_t usual_limit = std::exchange(options_.decompressed_bytes_max, 256 << 20);
+  start();
+  const std::string value(static_cast<std::size_t>(usual_limit), 'v');
+  must_append(*log_, batch(0, {.value = value, .codec = Codec::kZstd}));
+  options_.decompressed_bytes_max = usual_limit;
+  close_and_start();
+
+  EXPECT_ERROR(ErrorCode::kBusy, log_->append(other_batch(0)));
+}
+
 TEST_P(DuplicateRecords, ThatCannotBeReadAreBusyUntilTheNextRetry) {
   start();
   must_append(*log_, batch(0));

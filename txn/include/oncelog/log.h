@@ -115,7 +115,8 @@ class Log {
   ///
   /// A client's batch with the sequences of one of its producer's last five is a duplicate if it
   /// has the same keys, values and headers. The log reads the original to find out. That delays no
-  /// other append, so a duplicate can complete after appends that were made later.
+  /// other append, so a duplicate can complete after later appends and changes of leadership. Its
+  /// bytes count towards `StoreOptions::queue_memory_bytes` until then.
   ///
   /// Errors:
   /// - kCorruptBatch, kInvalidRecord: the batch or a record is malformed.

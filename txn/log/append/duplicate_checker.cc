@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "oncelog/fetch.h"
+#include "oncelog/verify.h"
 
 #include "storage/format/same_records.h"
 #include "txn/log/read/resident_file.h"
@@ -33,11 +34,15 @@ Error cannot_compare(const std::string& why) {
                         why);
 }
 
-/// Compaction can remove some records of a batch, or all of it.
-bool is_whole_original(const BatchHeader& header, const DuplicateBatch& original) {
-  return header.base_offset == original.first_offset &&
-         header.last_offset() == original.last_offset &&
-         header.record_count - 1 == header.last_offset_delta;
+/// Compaction can remove some records of a batch, or all of it. No CRC covers a base offset, so
+/// corruption can then move another batch into its place.
+bool is_whole_original(const BatchHeader& stored, const BatchHeader& repeated,
+                       const DuplicateBatch& original) {
+  return stored.base_offset == original.first_offset &&
+         stored.record_count == repeated.record_count &&
+         stored.producer_id == repeated.producer_id &&
+         stored.producer_epoch == repeated.producer_epoch &&
+         stored.base_sequence == repeated.base_sequence;
 }
 
 }  // namespace
@@ -74,7 +79,25 @@ Task<Status> DuplicateChecker::check(AppendOp& op, DuplicateBatch original) {
       writer_.producers().is_due_to_expire(header.producer_id, log_.env.clock->wall_ms());
   ONCELOG_CO_TRY(
       co_await completion([&](const Done& done) { writer_.acks().when_written(op.end, done); }));
-  std::optional<Result<Finding>> found;
+  const Result<Finding> found = co_await compare_in_turn(op, original);
+  if (log_.lifecycle.is(LogPhase::kFailed) || log_.lifecycle.is(LogPhase::kClosed))
+    co_return log_.lifecycle.check_open();
+  // The reload may discard the original.
+  if (writer_.segment_writer().failed()) co_return cannot_compare("a write has failed");
+  if (!found.ok()) co_return cannot_compare(to_string(found.error()));
+  if (*found == Finding::kDifferent)
+    co_return reused_sequence(header, original, "for other records");
+  if (*found == Finding::kGone && is_expired)
+    co_return reused_sequence(header, original, "before the producer expired");
+  co_return Status();
+}
+
+/// The next comparison starts before this one's task ends, so the log is not idle in between.
+Task<Result<DuplicateChecker::Finding>> DuplicateChecker::compare_in_turn(const AppendOp& op,
+                                                                          DuplicateBatch original) {
+  if (std::exchange(is_comparing_, true))
+    co_await completion<Signal>([&](const auto& then) { waiting_.emplace_back(then); });
+  Result<Finding> found = make_error(ErrorCode::kBusy, "the comparison has not run");
   std::ignore = co_await completion([&](const Done& done) {
     const auto work = [&] {
       found = compare(op, original);
@@ -82,16 +105,13 @@ Task<Status> DuplicateChecker::check(AppendOp& op, DuplicateBatch original) {
     };
     log_.tasks.run(work, done, &log_.env.maintenance->comparison_executor());
   });
-  if (log_.lifecycle.is(LogPhase::kFailed) || log_.lifecycle.is(LogPhase::kClosed))
-    co_return log_.lifecycle.check_open();
-  // The reload may discard the original.
-  if (writer_.segment_writer().failed()) co_return cannot_compare("a write has failed");
-  if (!found->ok()) co_return cannot_compare(to_string(found->error()));
-  if (**found == Finding::kDifferent)
-    co_return reused_sequence(header, original, "for other records");
-  if (**found == Finding::kGone && is_expired)
-    co_return reused_sequence(header, original, "before the producer expired");
-  co_return Status();
+  is_comparing_ = !waiting_.empty();
+  if (is_comparing_) {
+    const std::function<void()> next = std::move(waiting_.front());
+    waiting_.pop_front();
+    next();
+  }
+  co_return found;
 }
 
 /// On a worker. REQUIRES: the original is written.
@@ -111,16 +131,18 @@ Result<DuplicateChecker::Finding> DuplicateChecker::compare(const AppendOp& op,
   }
   if (page->batches().empty() && page->next_offset <= last)
     return make_error(ErrorCode::kBusy, "that batch is not readable yet");
-  if (page->batches().empty() || !is_whole_original(page->batches().front().header(), original))
-    return Finding::kGone;
   ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(op.bytes.bytes()));
+  if (page->batches().empty() ||
+      !is_whole_original(page->batches().front().header(), batch.header(), original))
+    return Finding::kGone;
   // The original may be older than a lower limit.
   DecompressLimits limits;
   limits.batch_bytes_max =
       std::max(limits.batch_bytes_max, log_.metadata.copy_options().decompressed_bytes_max);
-  // The new batch has passed validation, so an error means that the original is corrupt.
+  // The new batch has passed validation, so an error is about the original.
   const Result<bool> same = have_same_records(page->batches().front(), batch, limits);
-  if (!same.ok()) return Finding::kGone;
+  if (!same.ok())
+    return exceeds_decode_limit(same.error()) ? same.error() : Result<Finding>(Finding::kGone);
   return *same ? Finding::kSame : Finding::kDifferent;
 }
 

@@ -4,13 +4,15 @@
 //
 // Such batches are rare, so an append keeps nothing for this. The checker waits until the original
 // is written, and then reads and compares it in one of the log's tasks. Later appends go on
-// meanwhile. A shard has two threads for these tasks, and one that waits for a thread holds no
-// memory but its append's, which limits the memory for decoding.
+// meanwhile. A log runs one comparison at a time, and a shard has two threads for them, which
+// limits the memory for decoding. A batch that waits for its turn holds only its own bytes.
 //
 // THREADS  the shard's driver.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <list>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -38,12 +40,15 @@ class DuplicateChecker {
 
   bool has_hash_of(const AppendOp& op, const DuplicateBatch& original) const;
   Task<Status> check(AppendOp& op, DuplicateBatch original);
+  Task<Result<Finding>> compare_in_turn(const AppendOp& op, DuplicateBatch original);
   Result<Finding> compare(const AppendOp& op, const DuplicateBatch& original) const;
   void acknowledge(AppendOp& op, const DuplicateBatch& original);
 
   const LogContext log_;
   LogWriter& writer_;
   const LogReader& reader_;
+  bool is_comparing_ = false;
+  std::list<std::function<void()>> waiting_;  // for their turn
 };
 
 }  // namespace oncelog
