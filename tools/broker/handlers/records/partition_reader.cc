@@ -64,7 +64,7 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted, b
     if (visible_end(log.offsets(), wanted.isolation) <= file_end) {
       if (bound > std::min(kCopiedFileBytesMax, remainders_.bytes_left)) return wanted;
       copies_ = &remainders_;
-    } else if (bound > std::min({kCopiedFileBytesMax, wanted.bytes_max, local_.bytes_left})) {
+    } else if (bound > std::min(kCopiedFileBytesMax, local_.bytes_left)) {
       wanted.stop_at_file_end = may_stop;
       return wanted;
     }
