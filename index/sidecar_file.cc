@@ -129,8 +129,12 @@ Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes) {
   SidecarFile file{std::move(sidecar), stored};
   while (apply_record(bytes.subspan(size), file))
     size = static_cast<std::size_t>(file.stored.bytes);
-  size += decode_append_times(bytes.subspan(size), file.stored.hash, file.sidecar.producers);
-  file.has_invalid_end = size < bytes.size();
+  ProducerList& producers = file.sidecar.producers;
+  const AppendTimes old =
+      decode_append_times(bytes.subspan(size), file.stored.hash, producers.size());
+  for (std::size_t i = 0; i < old.times.size(); ++i)
+    producers[i].second.last_append_ms = old.times[i];
+  file.has_invalid_end = size + old.bytes < bytes.size();
   return file;
 }
 

@@ -7,15 +7,20 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <vector>
 
-#include "index/producer_snapshot.h"
+#include "oncelog/types.h"
 
 namespace oncelog {
 
-/// Sets the producers' times from the start of `bytes`, and returns their size. If they are missing
-/// or invalid, changes nothing and returns 0. `previous` is the hash that ties them to the
-/// checkpoint before them.
-std::size_t decode_append_times(std::span<const std::byte> bytes, std::uint64_t previous,
-                                ProducerList& producers);
+struct AppendTimes {
+  std::vector<TimestampMs> times;  ///< in the order of the checkpoint's producers
+  std::size_t bytes = 0;
+};
+
+/// The times at the start of `bytes`; none if they are missing or invalid. `previous` is the hash
+/// that ties them to the checkpoint before them.
+AppendTimes decode_append_times(std::span<const std::byte> bytes, std::uint64_t previous,
+                                std::size_t producers);
 
 }  // namespace oncelog

@@ -672,7 +672,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
   options.purpose = options_.maintenance ? LoadPurpose::kMaintenance : LoadPurpose::kOpen;
-  options.was_closed_cleanly = log.core != nullptr && log.core->closed_clean();
+  options.was_closed_cleanly = log.was_closed_cleanly;
   options.clock = environment_.clock;
   options.sole_writer = opening.options.sole_writer;
   ONCELOG_TRY(data_dir.reconcile(name));

@@ -85,7 +85,10 @@ Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool m
     return make_error(ErrorCode::kAlreadyExists, "the log already exists").at(to_string(name));
   }
   closed.swap(entry.log.core);
-  if (closed != nullptr) entry.log.closed_segments = closed->view().segments();
+  if (closed != nullptr) {
+    entry.log.closed_segments = closed->view().segments();
+    entry.log.was_closed_cleanly = closed->closed_clean();
+  }
   entry.claim = Claim::kOpen;
   return entry.log;
 }

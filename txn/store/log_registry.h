@@ -28,7 +28,8 @@ struct RegisteredLog {
   std::shared_ptr<LogCore> core;  ///< null or closed: the log is not open
   /// Those of its last `core`, until it is open again. Fetch pages may still use their files.
   std::shared_ptr<const SegmentList> closed_segments = nullptr;
-  bool is_damaged = false;   ///< at the last attempt to open it
+  bool was_closed_cleanly = false;  ///< that `core`
+  bool is_damaged = false;          ///< at the last attempt to open it
   bool is_unclean = false;   ///< prevents the clean-shutdown marker unless `core` closes cleanly
   bool is_modified = false;  ///< by this store, so the marker found at startup does not apply
   /// Its deletion has begun and is not durable yet, so a crash may bring the log back. The name
