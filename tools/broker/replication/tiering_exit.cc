@@ -67,6 +67,14 @@ bool TieringExit::can_be_copied(const LeaderState& leader) {
   return bucket_check_->has_passed();
 }
 
+/// The bucket can fail after the check that let the previous leader be copied. No sync shows that.
+bool TieringExit::is_copy_stalled(const LeaderState& leader) {
+  constexpr std::int64_t kStalledMs = 10'000;
+  const Offset end = is_wanted_ ? end_behind_disk(leader, own_position(leader)) : kNoOffset;
+  if (std::exchange(copied_end_, end) != end) copied_ms_ = context_->now_ms();
+  return end != kNoOffset && context_->now_ms() - copied_ms_ >= kStalledMs;
+}
+
 bool TieringExit::lead(const LeaderState& leader) {
   const RemoteState remote = log_->remote_state();
   switch_serial_ = remote.manifest ? 0 : remote.switch_serial;
@@ -99,7 +107,8 @@ bool TieringExit::lead(const LeaderState& leader) {
       !remote.last_sync.ok() && remote.last_sync.error().code != ErrorCode::kBusy;
   if (sync_fails && step.log_start != kNoOffset && has_left_bucket_) {
     log_->delete_records(step.log_start, [](const Result<Offset>&) {});  // or at the next tick
-  } else if (bucket_check_ ? bucket_check_->is_failing() : sync_fails) {
+  } else if (is_copy_stalled(leader) ||
+             (bucket_check_ ? bucket_check_->is_failing() : sync_fails)) {
     report_wait(leader);
   }
   if (step.may_disable) obey(kDisableOrder);
@@ -137,6 +146,7 @@ void TieringExit::stop_leading() {
   has_left_bucket_ = false;
   bucket_check_ = nullptr;
   disk_check_ = nullptr;
+  copied_end_ = kNoOffset;
   reported_wait_.clear();
   switch_serial_ = 0;
   consent_ = {};

@@ -56,6 +56,7 @@ class TieringExit {
   FollowerPosition own_position(const LeaderState& leader) const;
   TieringExitStep next_step(const LeaderState& leader) const;
   bool can_be_copied(const LeaderState& leader);
+  bool is_copy_stalled(const LeaderState& leader);
   void report_wait(const LeaderState& leader);
 
   const std::shared_ptr<ReplicationContext> context_;
@@ -72,6 +73,8 @@ class TieringExit {
   std::shared_ptr<CopySourceCheck> bucket_check_;  // while the leader itself is to be copied
   std::pair<Offset, Offset> checked_range_;        // of `bucket_check_`
   std::shared_ptr<CopySourceCheck> disk_check_;    // once a follower is to be copied
+  Offset copied_end_ = kNoOffset;                  // see `end_behind_disk`
+  std::int64_t copied_ms_ = 0;                     // when that last changed
   std::string reported_wait_;
 };
 

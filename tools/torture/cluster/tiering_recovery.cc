@@ -117,8 +117,15 @@ class TieringRecovery {
     Offset lowest = kUnlimited;
     for (const NodeId node : replicas_)
       lowest = std::min(lowest, vault_.log(node)->offsets().local_start);
+    const NodeId first_leader = vault_.leader();
     turn_off();
-    if (run_.random().percent(50)) cluster_.run_for(run_.between(0, 600));
+    if (run_.random().percent(50)) {
+      cluster_.run_for(run_.between(0, 600));
+    } else if (run_.random().percent(50)) {  // just after the leader has withdrawn to be copied
+      for (int left = 20; left > 0 && vault_.leader() == first_leader; --left)
+        cluster_.run_for(50);
+      cluster_.run_for(run_.between(0, 100));
+    }
     bucket_faults_.begin_outage();
     return finish_switch(lowest, true);
   }

@@ -21,6 +21,16 @@ std::optional<LocalStarts> reported_local_starts(const LeaderState& leader,
   return starts;
 }
 
+Offset end_behind_disk(const LeaderState& leader, const FollowerPosition& own) {
+  if (own.local_start == kUnsettledLocalStart) return kNoOffset;
+  Offset lowest = own.local_start;
+  for (const LeaderState::Follower& follower : leader.followers()) {
+    const Offset end = follower.position.log_end;
+    if (end >= own.log_start) lowest = std::min(lowest, end);
+  }
+  return lowest < own.local_start ? lowest : kNoOffset;
+}
+
 TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own) {
   const std::optional<LocalStarts> starts = reported_local_starts(leader, own);
   if (!starts) return {};

@@ -31,6 +31,9 @@ struct LocalStarts {
 /// `own` is the leader's position. Returns nothing until every replica has reported its own.
 std::optional<LocalStarts> reported_local_starts(const LeaderState& leader,
                                                  const FollowerPosition& own);
+/// The lowest log end of the followers that can reach the leader's disk only through the bucket,
+/// such as one that is being copied; kNoOffset if there is none.
+Offset end_behind_disk(const LeaderState& leader, const FollowerPosition& own);
 TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own);
 
 /// Whether every follower has reported that it needs no bucket, after it had received the serial
