@@ -429,7 +429,8 @@ Result<ProducerState> Rewinder::finish_producers() {
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(known, producers);
   restore_deleted_producers(known, first_base, end, keeps_markers, producers);
-  producers.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); });
+  producers.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); },
+                           source_.has_later_batches ? 0 : source_.state.log_start);
   return producers;
 }
 

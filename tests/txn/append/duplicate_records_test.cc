@@ -340,19 +340,20 @@ TEST_P(DuplicateRecords, ThatAreGonePassWhileATransactionIsOpen) {
   EXPECT_TRUE(is_duplicate_of(0, batch(0, {.transactional = true})));
 }
 
-TEST_P(DuplicateRecords, OfAnExpiredUseOfTheIdStayForgottenIfItsNextBatchIsDiscarded) {
+TEST_P(DuplicateRecords, OfAnExpiredUseOfTheIdStayForgottenIfTheNextUseIsDiscarded) {
   start();
   must_append(*log_, batch(0));
   must_append(*log_, make_batch({}));
   ASSERT_OK(log_->delete_records(2));
   clock().advance_ms(options_.producer_expiration_ms);
   ASSERT_EQ(log_->expire_producers().value(), 1U);
-  ASSERT_EQ(log_->append(other_batch(0)).value().first_offset, 3);
 
-  ASSERT_OK(log_->truncate(3));
-
-  EXPECT_EQ(log_->append(other_batch(0)).value().first_offset, 3);
-  EXPECT_EQ(log_->offsets().log_end, 5);
+  // With more than five batches, the log no longer has the first in its cache.
+  for (const int batches : {1, 8, 1}) {
+    for (int number = 0; number < batches; ++number)
+      ASSERT_EQ(log_->append(other_batch(number)).value().first_offset, 3 + 2 * number);
+    ASSERT_OK(log_->truncate(3));
+  }
 }
 
 TEST_P(DuplicateRecords, AreNotGoneIfTheyExceedALoweredDecodingLimit) {

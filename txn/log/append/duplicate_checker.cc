@@ -141,8 +141,12 @@ Result<DuplicateChecker::Finding> DuplicateChecker::compare(const AppendOp& op,
       std::max(limits.batch_bytes_max, log_.metadata.copy_options().decompressed_bytes_max);
   // The new batch has passed validation, so an error is about the original.
   const Result<bool> same = have_same_records(page->batches().front(), batch, limits);
-  if (!same.ok())
-    return exceeds_decode_limit(same.error()) ? same.error() : Result<Finding>(Finding::kGone);
+  if (!same.ok() && exceeds_decode_limit(same.error())) {
+    return make_error(
+        ErrorCode::kBusy,
+        "first raise decompressed.bytes.max, or take a new epoch: " + same.error().message);
+  }
+  if (!same.ok()) return Finding::kGone;
   return *same ? Finding::kSame : Finding::kDifferent;
 }
 
