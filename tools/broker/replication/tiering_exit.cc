@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/replication/context.h"
 #include "tools/broker/replication/copy_source_check.h"
 #include "tools/broker/topics/tiered_config.h"
 #include "tools/common/text.h"
