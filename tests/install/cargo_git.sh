@@ -21,4 +21,4 @@ cd hello
 test -e data/.kafka_cleanshutdown
 # A second build compiles nothing.
 CARGO_TERM_QUIET=false cargo run 2>&1 | grep -vE '^ *(Finished|Running) ' | diff - <(echo 'offset 1')
-grep -q -e ' -O2 ' target/debug/build/oncelog-*/out/engine/CMakeFiles/oncelog.dir/flags.make
+grep -q -e ' -O2 ' target/debug/build/oncelog/*/out/engine/CMakeFiles/oncelog.dir/flags.make

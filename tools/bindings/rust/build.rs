@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, process, process::Command};
 
-const PACKAGES: &str = "cmake g++ make pkg-config liburing-dev libxxhash-dev liblz4-dev \
+const PACKAGES: &str = "make pkg-config liburing-dev libxxhash-dev liblz4-dev \
     libzstd-dev zlib1g-dev libsnappy-dev libisal-dev libcurl4-openssl-dev";
 
 fn main() {
@@ -29,8 +29,8 @@ fn link_flags() -> Result<Vec<String>, String> {
 }
 
 fn installed_flags(package: &str) -> Result<Vec<String>, String> {
-    println!("cargo:rerun-if-env-changed=PKG_CONFIG");
-    println!("cargo:rerun-if-env-changed=PKG_CONFIG_PATH");
+    println!("cargo::rerun-if-env-changed=PKG_CONFIG");
+    println!("cargo::rerun-if-env-changed=PKG_CONFIG_PATH");
     let output =
         run(Command::new(env::var_os("PKG_CONFIG").unwrap_or_else(|| "pkg-config".into()))
             .env("PKG_CONFIG_ALLOW_SYSTEM_LIBS", "1")
@@ -66,7 +66,7 @@ fn build(repository: &Path) -> Result<Vec<String>, String> {
     run(&mut configure).and_then(|_| run(&mut compile)).map_err(|cause| {
         format!(
             "liboncelog-dev is not installed, and building the engine failed: {cause}\n\
-            The build needs CMake 3.25 and g++ 12 or clang 14. On Debian:\n    \
+            The build needs CMake 4.4 and GCC 16 or clang 22. For its libraries on Debian:\n    \
             apt install {PACKAGES}"
         )
     })?;
@@ -91,17 +91,14 @@ fn run(command: &mut Command) -> Result<String, String> {
 fn watch(path: &Path) {
     // Cargo takes a missing path for a changed one.
     if path.exists() {
-        println!("cargo:rerun-if-changed={}", path.display());
+        println!("cargo::rerun-if-changed={}", path.display());
     }
 }
 
 fn link(flag: &str) {
     if let Some(folder) = flag.strip_prefix("-L") {
-        println!("cargo:rustc-link-search=native={folder}");
-    } else if flag == "-loncelog_c_static" {
-        // Without the kind, Rust 1.63 would place it after the libraries that it needs.
-        println!("cargo:rustc-link-lib=static:-bundle=oncelog_c_static");
+        println!("cargo::rustc-link-search=native={folder}");
     } else if let Some(name) = flag.strip_prefix("-l") {
-        println!("cargo:rustc-link-lib={name}");
+        println!("cargo::rustc-link-lib={name}");
     }
 }

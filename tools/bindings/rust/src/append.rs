@@ -1,9 +1,9 @@
 //! Appending to a log.
 
-use crate::pending::{complete, Pending};
-use crate::{callback, error::check, ffi, Batch, Error, Log, Result};
+use crate::pending::{Pending, complete};
+use crate::{Batch, Error, Log, Result, callback, error::check, ffi};
 use std::task::{Context, Poll};
-use std::{future::Future, os::raw::c_void, pin::Pin, ptr};
+use std::{ffi::c_void, pin::Pin, ptr};
 
 /// The acknowledgement of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! One call that opens everything that producers and consumers need.
 
-use crate::handle::{c_string, config, Handle};
-use crate::{error::check, ffi, store::c_path, store::Listener};
+use crate::handle::{Handle, c_string, config};
 use crate::{Consumer, Coordinator, OffsetStore, Producer, Result, Settings, Store};
+use crate::{error::check, ffi, store::Listener, store::c_path};
 use std::{ffi::CStr, iter, path::Path, ptr, sync::Arc};
 
 /// A topic for [`Backend::open`].

@@ -1,7 +1,7 @@
 //! Backups of a running store.
 
 use crate::error::check;
-use crate::{ffi, Backend, Error, Result, Store};
+use crate::{Backend, Error, Result, Store, ffi};
 use std::{ffi::CString, os::unix::ffi::OsStrExt, path::Path};
 
 impl Store {

@@ -1,9 +1,9 @@
 //! The calls of a broker for Fetch and ListOffsets.
 
-use crate::pending::{complete, Pending};
+use crate::pending::{Pending, complete};
+use crate::{Error, FetchBuffer, Isolation, Log, Result, Store, workers::Work};
 use crate::{callback, error::check, exclusive::Lease, fetch::Wait, ffi, handle::timeout_ms};
-use crate::{workers::Work, Error, FetchBuffer, Isolation, Log, Result, Store};
-use std::{os::raw::c_void, time::Duration};
+use std::{ffi::c_void, time::Duration};
 
 /// One partition of a Fetch request, for [`Log::fetch_batches`].
 #[derive(Clone, Copy, Debug, Default)]

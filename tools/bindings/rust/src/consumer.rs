@@ -1,10 +1,10 @@
 //! Consumers and their committed offsets.
 
 use crate::exclusive::{Exclusive, Lease};
-use crate::handle::{c_string, config, timeout_ms, Handle};
-use crate::pending::{on_status, Pending};
-use crate::{error::check, ffi, store::OpenStore, workers::Work};
+use crate::handle::{Handle, c_string, config, timeout_ms};
+use crate::pending::{Pending, on_status};
 use crate::{Error, Record, Result, Settings, Store};
+use crate::{error::check, ffi, store::OpenStore, workers::Work};
 use std::sync::{Arc, Weak};
 use std::{ffi::CStr, ptr, time::Duration};
 

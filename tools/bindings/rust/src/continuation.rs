@@ -1,8 +1,8 @@
 //! Asynchronous C calls that continue with Rust code in their callback, so that they complete
 //! even if their future is dropped.
 
-use crate::{callback, error::check, ffi, pending::Pending, Error, Result};
-use std::os::raw::c_void;
+use crate::{Error, Result, callback, error::check, ffi, pending::Pending};
+use std::ffi::c_void;
 
 /// Receives the outcome of a call, usually inside a callback. It must not block.
 pub(crate) type Then<T> = Box<dyn FnOnce(Result<T>) + Send>;

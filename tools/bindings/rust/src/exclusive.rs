@@ -6,7 +6,7 @@
 use crate::handle::Handle;
 use std::sync::{Arc, Condvar, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
-use std::{future::Future, mem, pin::Pin};
+use std::{mem, pin::Pin};
 
 #[derive(Debug, Default)]
 struct Turns {

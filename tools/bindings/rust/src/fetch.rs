@@ -1,9 +1,9 @@
 //! Reading a log.
 
 use crate::exclusive::{Exclusive, Lease};
-use crate::handle::{timeout_ms, Handle};
-use crate::pending::{on_value, Pending};
-use crate::{error::check, ffi, workers::Work, Log, Record, Result};
+use crate::handle::{Handle, timeout_ms};
+use crate::pending::{Pending, on_value};
+use crate::{Log, Record, Result, error::check, ffi, workers::Work};
 use std::time::Duration;
 
 /// The records that a fetch can see.

@@ -1,6 +1,6 @@
 //! The declarations of oncelog/c.h that the crate uses.
 
-use std::os::raw::{c_char, c_void};
+use std::ffi::{c_char, c_void};
 use std::{mem, ptr, slice};
 
 pub const APPEND_VALIDATE_IN_BACKGROUND: u32 = 4;
@@ -31,7 +31,7 @@ macro_rules! sized {
         impl Default for $name {
             fn default() -> Self {
                 // SAFETY: the fields are integers, raw pointers and optional functions.
-                Self { struct_size: mem::size_of::<Self>(), ..unsafe { mem::zeroed() } }
+                Self { struct_size: size_of::<Self>(), ..unsafe { mem::zeroed() } }
             }
         }
     )*};
@@ -264,7 +264,7 @@ type IdentityCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const I
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
 type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
 
-extern "C" {
+unsafe extern "C" {
     pub fn oncelog_backend_open(
         config: *const Config,
         options: *const BackendOptions,

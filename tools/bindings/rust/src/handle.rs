@@ -4,9 +4,9 @@
 //! their owner is borrowed, inputs are used only during the call, and handles that are not
 //! thread-safe are used only through a `Lease` or by their only owner.
 
-use crate::{callback, error::check, ffi, Error, Result, Settings};
-use std::ffi::{CStr, CString};
-use std::{mem, os::raw::c_char, ptr, sync::Arc, thread, time::Duration};
+use crate::{Error, Result, Settings, callback, error::check, ffi};
+use std::ffi::{CStr, CString, c_char};
+use std::{mem, ptr, sync::Arc, thread, time::Duration};
 
 /// Frees a C handle when it is dropped.
 #[derive(Debug)]
@@ -96,5 +96,5 @@ pub(crate) fn config(settings: Settings) -> Result<Handle<ffi::Config>> {
 
 /// Rounds up. A duration that is too long becomes -1, which means no limit.
 pub(crate) fn timeout_ms(timeout: Duration) -> i64 {
-    i64::try_from((timeout.as_nanos() + 999_999) / 1_000_000).unwrap_or(-1)
+    i64::try_from(timeout.as_nanos().div_ceil(1_000_000)).unwrap_or(-1)
 }

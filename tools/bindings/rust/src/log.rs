@@ -1,9 +1,9 @@
 //! Changing a log.
 
-use crate::handle::{config, Handle};
-use crate::pending::{on_status, Pending};
-use crate::{error::check, ffi, store::OpenStore, Result, Settings};
-use std::{os::raw::c_void, ptr, sync::Arc};
+use crate::handle::{Handle, config};
+use crate::pending::{Pending, on_status};
+use crate::{Result, Settings, error::check, ffi, store::OpenStore};
+use std::{ffi::c_void, ptr, sync::Arc};
 
 /// A consistent snapshot of a log's offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

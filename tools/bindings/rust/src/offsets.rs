@@ -1,10 +1,11 @@
 //! The calls of a broker for OffsetCommit, TxnOffsetCommit and OffsetFetch.
 
-use crate::continuation::{future_with, resume_with_status, start, Then};
+use crate::continuation::{Then, future_with, resume_with_status, start};
 use crate::handle::{c_string, owned_string};
-use crate::{callback, error::check, ffi, workers::Work};
 use crate::{Coordinator, OffsetStore, Result, TransactionVersion, TransactionalProducer};
-use std::{ffi::CString, os::raw::c_void, ptr, sync::atomic::AtomicPtr};
+use crate::{callback, error::check, ffi, workers::Work};
+use std::ffi::{CString, c_void};
+use std::{ptr, sync::atomic::AtomicPtr};
 
 /// A group's position in one partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,7 +48,7 @@ struct Verification {
 }
 
 fn offsets_log(partition: i32) -> ffi::Partition {
-    ffi::Partition { topic: b"__consumer_offsets\0".as_ptr().cast(), partition: partition.into() }
+    ffi::Partition { topic: c"__consumer_offsets".as_ptr(), partition: partition.into() }
 }
 
 fn with_commit<T>(
@@ -117,7 +118,7 @@ impl OffsetStore {
     /// respond to a pending one with UNSTABLE_OFFSET_COMMIT (88).
     pub fn offsets(&self, group: &str) -> Result<Vec<GroupOffset>> {
         let (group, mut found) = (c_string(group)?, Vec::<GroupOffset>::new());
-        let (store, context) = (Self::raw(Some(self)), ptr::addr_of_mut!(found).cast());
+        let (store, context) = (Self::raw(Some(self)), (&raw mut found).cast());
         unsafe { check(ffi::oncelog_offsets_list(store, group.as_ptr(), 0, on_offset, context)) }?;
         Ok(found)
     }

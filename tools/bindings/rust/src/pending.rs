@@ -1,9 +1,9 @@
 //! The future of an outcome that another thread delivers.
 
-use crate::{callback, error::check, ffi, Error, Result};
+use crate::{Error, Result, callback, error::check, ffi};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
-use std::{future::Future, os::raw::c_void, pin::Pin};
+use std::{ffi::c_void, pin::Pin};
 
 #[derive(Debug)]
 struct State<T> {

@@ -1,9 +1,9 @@
 //! A whole Produce request in one call.
 
 use crate::pending::{Completion, Pending};
-use crate::{callback, error::check, ffi};
 use crate::{Appended, Batch, Coordinator, Error, Log, ProduceOptions, Result};
-use std::{future::Future, os::raw::c_void, ptr};
+use crate::{callback, error::check, ffi};
+use std::{ffi::c_void, ptr};
 
 /// The context of the C call.
 struct Request {
@@ -72,7 +72,7 @@ impl Coordinator {
         options: ProduceOptions,
     ) -> Vec<Result<Appended>> {
         let mut request = Request::new(batches.len());
-        let context = ptr::addr_of_mut!(request).cast();
+        let context = (&raw mut request).cast();
         let call = options.with_raw(|options| unsafe {
             let raw = into_raw(batches);
             check(ffi::oncelog_coordinator_produce_all(
@@ -93,7 +93,7 @@ impl Coordinator {
         &self,
         batches: Vec<(Option<&Log>, Batch)>,
         options: ProduceOptions,
-    ) -> impl Future<Output = Vec<Result<Appended>>> + Send + 'static {
+    ) -> impl Future<Output = Vec<Result<Appended>>> + Send + 'static + use<> {
         let (pending, completion) = Pending::new();
         let request = Request { completion: Some(completion), ..Request::new(batches.len()) };
         let context = Box::into_raw(Box::new(request));

@@ -1,9 +1,9 @@
 //! Producers and transactions.
 
 use crate::exclusive::{Exclusive, Lease};
-use crate::handle::{c_string, close_on_drop, config, Handle};
-use crate::{error::check, ffi, record::OwnedRecord, store::OpenStore, workers::Work};
+use crate::handle::{Handle, c_string, close_on_drop, config};
 use crate::{Consumer, Log, OffsetStore, Record, Result, Settings, Store};
+use crate::{error::check, ffi, record::OwnedRecord, store::OpenStore, workers::Work};
 use std::{ffi::CStr, sync::Arc};
 
 #[derive(Debug)]

@@ -1,7 +1,7 @@
 //! Records and encoded batches.
 
-use crate::{callback, error::check, ffi, handle::Handle, Error, Result};
-use std::os::raw::c_void;
+use crate::{Error, Result, callback, error::check, ffi, handle::Handle};
+use std::ffi::c_void;
 
 /// A record header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,11 @@
 //! Stores and their events.
 
-use crate::handle::{c_string, close_on_drop, config, owned_string, Handle};
-use crate::{callback, error::check, ffi, workers::Workers, Error, Log, Result, Settings};
-use std::os::raw::{c_char, c_void};
+use crate::handle::{Handle, c_string, close_on_drop, config, owned_string};
+use crate::{Error, Log, Result, Settings, callback, error::check, ffi, workers::Workers};
+use std::ffi::{CString, c_char, c_void};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::{ffi::CString, os::unix::ffi::OsStrExt, path::Path};
+use std::{os::unix::ffi::OsStrExt, path::Path};
 
 pub(crate) type Listener = Arc<dyn Fn(&str) + Send + Sync>;
 
@@ -189,7 +189,7 @@ impl Store {
     /// The topic and partition of every log, open or not, in order.
     pub fn logs(&self) -> Result<Vec<(String, i32)>> {
         let mut names = Vec::<(String, i32)>::new();
-        let context = std::ptr::addr_of_mut!(names).cast();
+        let context = (&raw mut names).cast();
         unsafe { check(ffi::oncelog_store_list_logs(self.shared.get(), on_log, context)) }?;
         Ok(names)
     }

@@ -1,8 +1,8 @@
 //! A job's state.
 
-use crate::handle::{c_string, Handle};
-use crate::{error::check, exclusive::Exclusive, ffi, Error, ErrorKind, Producer, Result};
-use std::os::raw::c_void;
+use crate::handle::{Handle, c_string};
+use crate::{Error, ErrorKind, Producer, Result, error::check, exclusive::Exclusive, ffi};
+use std::ffi::c_void;
 use std::sync::{Arc, Weak};
 
 type Entries = Vec<(Vec<u8>, Vec<u8>)>;
@@ -56,7 +56,7 @@ impl Table {
             1
         }
         let mut all = Entries::new();
-        let context = (&mut all as *mut Entries).cast();
+        let context = (&raw mut all).cast();
         self.with(|table| unsafe { check(ffi::oncelog_table_for_each(table, add, context)) })?;
         Ok(all)
     }

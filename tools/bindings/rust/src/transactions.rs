@@ -1,10 +1,11 @@
 //! The calls of a broker for Produce and for the requests of transactional producers.
 
 use crate::append::on_append;
-use crate::continuation::{future_with, resume, resume_with_status, start, Then};
-use crate::{callback, error::check, ffi, handle::c_string, pending::Pending};
+use crate::continuation::{Then, future_with, resume, resume_with_status, start};
 use crate::{Appended, Batch, Coordinator, Error, Log, PendingAppend, Result};
-use std::{ffi::CString, os::raw::c_char, os::raw::c_void, ptr};
+use crate::{callback, error::check, ffi, handle::c_string, pending::Pending};
+use std::ffi::{CString, c_char, c_void};
+use std::ptr;
 
 /// A producer id with its epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -44,11 +45,7 @@ pub enum TransactionVersion {
 impl TransactionVersion {
     /// For a version of EndTxn or TxnOffsetCommit.
     pub fn of_request(api_version: i16) -> Self {
-        if api_version >= 5 {
-            Self::V2
-        } else {
-            Self::V1
-        }
+        if api_version >= 5 { Self::V2 } else { Self::V1 }
     }
 }
 

@@ -1,7 +1,7 @@
 //! A store's threads for the asynchronous forms of C functions that block.
 
-use crate::{pending::Pending, Error, Result};
-use std::sync::{mpsc, Arc, Condvar, Mutex};
+use crate::{Error, Result, pending::Pending};
+use std::sync::{Arc, Condvar, Mutex, mpsc};
 use std::{collections::VecDeque, fmt, thread};
 
 /// Reads have their own threads, because writes can wait for minutes on a full disk.
