@@ -6,7 +6,7 @@ import "C"
 
 import "unsafe"
 
-// arena has the C copies of one call's arguments, because cgo forbids Go pointers inside a struct.
+// arena has the C copies of one call's arguments, because cgo forbids unpinned Go pointers inside a struct.
 type arena struct {
 	blocks []unsafe.Pointer
 	err    error // the first invalid argument; check it before the call

@@ -24,6 +24,8 @@ import "C"
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"unsafe"
 )
 
@@ -82,13 +84,13 @@ func (options BackendOptions) open(ctx context.Context, path *C.char) (*Backend,
 	if err != nil {
 		return nil, err
 	}
-	topics := append([]Topic(nil), options.Topics...)
-	settings := []Settings{options.Offsets.clone(), options.Coordinator.clone()}
+	topics := slices.Clone(options.Topics)
+	settings := []Settings{maps.Clone(options.Offsets), maps.Clone(options.Coordinator)}
 	for _, topic := range topics {
 		if err := checkText(topic.Name); err != nil {
 			return nil, err
 		}
-		settings = append(settings, topic.Settings.clone())
+		settings = append(settings, maps.Clone(topic.Settings))
 	}
 	return run(ctx, needs{}, func() (backend *Backend, err error) {
 		err = useAll(settings, func(configs []*C.oncelog_config) (err error) {
@@ -156,7 +158,7 @@ func (b *Backend) SubscribeContext(ctx context.Context, topics []string, setting
 	if err := checkText(topics...); err != nil {
 		return nil, err
 	}
-	topics = append([]string(nil), topics...)
+	topics = slices.Clone(topics)
 	return getWithSettings(ctx, b.Store.handle, settings, func(store *C.oncelog_store, config *C.oncelog_config) (*Consumer, error) {
 		names := make([]*C.char, len(topics)+1) // never empty, so that it has an address
 		for i, topic := range topics {
@@ -178,7 +180,7 @@ func (b *Backend) DeleteConsumed(topic string, groups []string) error {
 
 // DeleteConsumedContext is DeleteConsumed with a context.
 func (b *Backend) DeleteConsumedContext(ctx context.Context, topic string, groups []string) error {
-	groups = append([]string(nil), groups...)
+	groups = slices.Clone(groups)
 	return do(ctx, b.Offsets.handle, others, func(raw *C.oncelog_offsets) error {
 		var memory arena
 		defer memory.free()

@@ -24,6 +24,7 @@ import "C"
 
 import (
 	"context"
+	"slices"
 	"unsafe"
 )
 
@@ -91,7 +92,7 @@ func (s *Store) OpenConsumer(offsets *OffsetStore, logs []TopicPartition, settin
 // OpenConsumerContext is OpenConsumer with a context.
 func (s *Store) OpenConsumerContext(ctx context.Context, offsets *OffsetStore, logs []TopicPartition,
 	settings Settings) (*Consumer, error) {
-	logs = append([]TopicPartition(nil), logs...)
+	logs = slices.Clone(logs)
 	return getWithSettings(ctx, s.handle, settings, func(store *C.oncelog_store, config *C.oncelog_config) (*Consumer, error) {
 		names := make([]C.oncelog_partition, len(logs)+1) // never empty, so that it has an address
 		for i, name := range logs {

@@ -49,7 +49,7 @@ func TestWaitingCallsShareAFewThreads(t *testing.T) {
 	store, log := open(t, t.TempDir())
 	offsets, ctx := must(store.OpenOffsets(nil)), context.Background()
 	var calls []func()
-	for i := 0; i < 400; i++ {
+	for range 400 {
 		consumer := must(store.OpenConsumer(offsets, assigned, group))
 		calls = append(calls, func() {
 			equal(t, text(consumer.Poll(ctx))[0], 'a')
@@ -93,7 +93,7 @@ func TestCallsBehindAPollFollowTheirContexts(t *testing.T) {
 func TestAPollThatTimesOutLosesNoRecord(t *testing.T) {
 	store, log := open(t, t.TempDir())
 	consumer := must(store.OpenConsumer(nil, assigned, nil))
-	for next := 0; next < 100; next++ {
+	for next := range 100 {
 		must(log.Append(batch("a")))
 		records, err := consumer.Poll(briefly(t, 2*next))
 		if err != nil {
@@ -120,7 +120,7 @@ func TestATruncationEndsAWaitingPoll(t *testing.T) {
 func TestASendThatTimesOutDoesNotRetainItsRecord(t *testing.T) {
 	store, log := open(t, t.TempDir())
 	producer := must(must(store.OpenCoordinator(nil)).OpenProducer(nil, nil))
-	for i := 0; i < 50; i++ {
+	for i := range 50 {
 		sent := record("a")
 		_ = producer.SendContext(briefly(t, 10*i), log, sent)
 		sent.Value[0] = 'x'

@@ -3,7 +3,9 @@
 package oncelog
 
 import (
+	"maps"
 	"runtime"
+	"slices"
 	"sync"
 )
 
@@ -61,7 +63,8 @@ type handle[P any] struct {
 func own[P any](raw P, free func(P), stop func() error) *handle[P] {
 	r := &resource{release: func() { free(raw) }, stop: stop, closing: make(chan struct{})}
 	h := &handle[P]{resource: r, raw: raw}
-	// Closing waits for I/O, which must not delay other finalizers.
+	// Closing waits for I/O, which must not delay other finalizers. Unlike cleanups, finalizers run
+	// for a child before its parent.
 	runtime.SetFinalizer(h, func(*handle[P]) { go r.close(stop) })
 	return h
 }
@@ -132,13 +135,10 @@ func (f *family) add(child *resource) {
 	f.children[child] = struct{}{}
 }
 
-func (f *family) list() (children []*resource) {
+func (f *family) list() []*resource {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	for child := range f.children {
-		children = append(children, child)
-	}
-	return children
+	return slices.Collect(maps.Keys(f.children))
 }
 
 // stopChildren closes the children that must be closed before the store, and returns the first error.

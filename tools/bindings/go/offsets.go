@@ -34,6 +34,7 @@ import "C"
 import (
 	"context"
 	"runtime/cgo"
+	"slices"
 )
 
 // GroupOffset is a group's position in one partition.
@@ -78,7 +79,7 @@ func (a *arena) offsets(offsets []GroupOffset) []C.oncelog_group_offset {
 // Commit handles OffsetCommit: it stores the offsets atomically and durably. Checking the group's
 // members, and that the partitions exist, is left to the caller.
 func (o *OffsetStore) Commit(ctx context.Context, group string, offsets []GroupOffset) error {
-	offsets = append([]GroupOffset(nil), offsets...)
+	offsets = slices.Clone(offsets)
 	return do(ctx, o.handle, requests, func(store *C.oncelog_offsets) error {
 		var a arena
 		defer a.free()
@@ -113,7 +114,7 @@ func (o *OffsetStore) Offsets(ctx context.Context, group string) ([]GroupOffset,
 // when the producer's transaction commits.
 func (c *Coordinator) CommitOffsets(ctx context.Context, producer TransactionalProducer, store *OffsetStore,
 	group string, offsets []GroupOffset) error {
-	offsets = append([]GroupOffset(nil), offsets...)
+	offsets = slices.Clone(offsets)
 	return do(ctx, c.handle, requests, func(coordinator *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()

@@ -6,6 +6,7 @@ import "C"
 
 import (
 	"runtime"
+	"slices"
 	"sync"
 	"unsafe"
 )
@@ -36,10 +37,7 @@ var scratches sync.Pool
 func takeScratch(size int) *scratch {
 	if size <= scratchBytes {
 		if reused, found := scratches.Get().(*scratch); found {
-			bytes := unsafe.Slice((*byte)(reused.memory), size)
-			for i := range bytes {
-				bytes[i] = 0
-			}
+			clear(unsafe.Slice((*byte)(reused.memory), size))
 			return reused
 		}
 		size = scratchBytes
@@ -49,7 +47,7 @@ func takeScratch(size int) *scratch {
 		return nil
 	}
 	if size == scratchBytes {
-		runtime.SetFinalizer(s, func(s *scratch) { C.free(s.memory) })
+		runtime.AddCleanup(s, func(memory unsafe.Pointer) { C.free(memory) }, s.memory)
 	}
 	return s
 }
@@ -63,8 +61,8 @@ func (s *scratch) release(size int) {
 	}
 }
 
-// use copies the record into one C allocation, because cgo forbids Go pointers inside a struct and
-// Go 1.19 cannot pin them.
+// use copies the record into one C allocation, because cgo forbids unpinned Go pointers inside a
+// struct, and a runtime.Pinner costs more than copying a few kilobytes.
 func (r *Record) use(call func(*C.oncelog_record) error) error {
 	structBytes := C.sizeof_oncelog_record + len(r.Headers)*C.sizeof_oncelog_header
 	size := structBytes + len(r.Key) + len(r.Value) + 1 // an empty last field needs an address
@@ -101,18 +99,11 @@ func (r *Record) use(call func(*C.oncelog_record) error) error {
 	return call(raw)
 }
 
-func cloneBytes(bytes []byte) []byte {
-	if bytes == nil {
-		return nil
-	}
-	return append([]byte{}, bytes...)
-}
-
 // clone is for a call that can outlive its arguments.
 func (r Record) clone() Record {
-	r.Key, r.Value, r.Headers = cloneBytes(r.Key), cloneBytes(r.Value), append([]Header(nil), r.Headers...)
+	r.Key, r.Value, r.Headers = slices.Clone(r.Key), slices.Clone(r.Value), slices.Clone(r.Headers)
 	for i := range r.Headers {
-		r.Headers[i].Value = cloneBytes(r.Headers[i].Value)
+		r.Headers[i].Value = slices.Clone(r.Headers[i].Value)
 	}
 	return r
 }
@@ -193,7 +184,7 @@ type Appendable interface {
 }
 
 func (b Batch) clone() Appendable {
-	b.Records = append([]Record(nil), b.Records...)
+	b.Records = slices.Clone(b.Records)
 	for i, record := range b.Records {
 		b.Records[i] = record.clone()
 	}
@@ -204,7 +195,7 @@ func (b Batch) clone() Appendable {
 	return b
 }
 
-func (b EncodedBatch) clone() Appendable { return EncodedBatch(cloneBytes(b)) }
+func (b EncodedBatch) clone() Appendable { return slices.Clone(b) }
 
 func (b Batch) encode(buffer **C.oncelog_buffer) error {
 	return b.encodeAs(C.ONCELOG_BATCH_IDEMPOTENT, buffer)

@@ -5,6 +5,7 @@ import "C"
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"unsafe"
 )
@@ -130,7 +131,7 @@ func cText(text string) *C.char {
 // getWithSettings is get for a C function that takes a configuration.
 func getWithSettings[P, T any](ctx context.Context, h *handle[P], settings Settings,
 	call func(P, *C.oncelog_config) (T, error)) (T, error) {
-	settings = settings.clone()
+	settings = maps.Clone(settings)
 	return get(ctx, h, others, func(raw P) (value T, err error) {
 		err = settings.use(func(config *C.oncelog_config) (err error) {
 			value, err = call(raw, config)
@@ -138,14 +139,6 @@ func getWithSettings[P, T any](ctx context.Context, h *handle[P], settings Setti
 		})
 		return value, err
 	})
-}
-
-func (s Settings) clone() Settings {
-	copied := make(Settings, len(s))
-	for name, value := range s {
-		copied[name] = value
-	}
-	return copied
 }
 
 func (s Settings) use(call func(*C.oncelog_config) error) error {

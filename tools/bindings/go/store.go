@@ -24,7 +24,9 @@ import "C"
 
 import (
 	"context"
+	"maps"
 	"runtime/cgo"
+	"slices"
 	"unsafe"
 )
 
@@ -85,7 +87,7 @@ func (o StoreOptions) checkedCopy(ctx context.Context) (StoreOptions, error) {
 	if o.Settings["driver"] == "caller" {
 		return o, newError(ErrInvalidArgument, "driver=caller is only available in C and C++")
 	}
-	o.Paths, o.Settings = append([]string(nil), o.Paths...), o.Settings.clone()
+	o.Paths, o.Settings = slices.Clone(o.Paths), maps.Clone(o.Settings)
 	return o, checkText(o.Paths...)
 }
 

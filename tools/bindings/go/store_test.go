@@ -64,7 +64,7 @@ func TestAProducerKeepsItsCoordinatorOpen(t *testing.T) {
 	defer store.Close()
 	log := must(store.OpenLog("t", 0, nil))
 	producer := must(must(store.OpenCoordinator(nil)).OpenProducer(nil, oncelog.Settings{"transactional.id": "p"}))
-	for i := 0; i < 5; i++ {
+	for range 5 {
 		runtime.GC()
 		check(producer.Begin())
 		check(producer.Send(log, record("a")))

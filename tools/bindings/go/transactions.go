@@ -44,6 +44,7 @@ import (
 	"context"
 	"runtime"
 	"runtime/cgo"
+	"slices"
 )
 
 // ProducerIdentity is a producer id with its epoch. A new producer has -1 for both.
@@ -133,7 +134,7 @@ func (c *Coordinator) InitProducer(ctx context.Context, transactionalID string, 
 
 // AddPartitions handles AddPartitionsToTxn. If one partition does not exist, none is added.
 func (c *Coordinator) AddPartitions(ctx context.Context, producer TransactionalProducer, partitions []TopicPartition) error {
-	partitions = append([]TopicPartition(nil), partitions...)
+	partitions = slices.Clone(partitions)
 	return do(ctx, c.handle, requests, func(raw *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()

@@ -37,7 +37,7 @@ func main() {
 	output := must(backend.Store.FindLog("output", 0))
 	producer := must(backend.OpenProducer(oncelog.Settings{"transactional.id": "job"}))
 	check(producer.Begin())
-	for i := 0; i < inputRecords; i++ {
+	for range inputRecords {
 		check(producer.Send(input, oncelog.Record{Value: bytes.Repeat([]byte("x"), 100)}))
 	}
 	check(producer.Commit())
