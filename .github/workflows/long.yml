@@ -17,7 +17,7 @@ jobs:
     outputs:
       steps: ${{ steps.list.outputs.steps }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         shell: bash # with pipefail
         run: .ci/run list-long | jq -Rnr '"steps=\([inputs])"' >>"$GITHUB_OUTPUT"
@@ -38,13 +38,10 @@ jobs:
     steps:
       - name: Install what the actions need
         run: apt-get update && apt-get install --yes --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # some steps build the last release
       - name: Let CMake and Cargo clone the checkout, which belongs to the runner's user
         run: git config --system safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
+      - uses: ./.github/actions/toolchains
       - run: .ci/run ${{ matrix.step }}
