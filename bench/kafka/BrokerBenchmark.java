@@ -154,7 +154,7 @@ public final class BrokerBenchmark {
     if (authority == null) {
       reportMemory(brokers);
     } else {
-      reportSlowConsumers(brokers.get(0), workloads.get(workloads.size() - 1));
+      reportSlowConsumers(brokers.getFirst(), workloads.getLast());
     }
     Sandbox.discard(brokers);
   }

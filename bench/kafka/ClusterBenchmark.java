@@ -168,15 +168,13 @@ public final class ClusterBenchmark {
       commitOne(producer, side, first);
       loops.add(() -> commitFor(producer, side, first, durationNs));
     }
-    ExecutorService threads = Executors.newFixedThreadPool(producers);
-    try {
+    try (ExecutorService threads = Executors.newFixedThreadPool(producers)) {
       double rate = 0;
       for (Future<Double> loop : threads.invokeAll(loops)) {
         rate += loop.get();
       }
       return rate;
     } finally {
-      threads.shutdown();
       opened.forEach(producer -> producer.close(Duration.ZERO));
     }
   }

@@ -126,8 +126,8 @@ public final class LogPeer {
   }
 
   private String append(Map<String, String> config) throws Exception {
-    ExecutorService pool = Executors.newFixedThreadPool(threads);
-    try (UnifiedLog log = open(config)) {
+    try (UnifiedLog log = open(config);
+        ExecutorService pool = Executors.newFixedThreadPool(threads)) {
       log.appendAsLeader(nextBatch(), 0); // creates the indexes and the leader epoch file
       long begin = System.nanoTime();
       Callable<LongStream> caller = () -> appendUntil(log, begin + runNanos);
@@ -141,8 +141,6 @@ public final class LogPeer {
         throw new IllegalStateException("flushed only up to offset " + log.recoveryPoint());
       }
       return "{" + latencyFigures(all.build().sorted().toArray(), elapsed) + "}";
-    } finally {
-      pool.shutdown();
     }
   }
 
@@ -248,7 +246,7 @@ public final class LogPeer {
     return offset;
   }
 
-  /** Java 17 cannot call posix_fadvise, so dd does. */
+  /** dd calls posix_fadvise, for which Java has no API. */
   private static void evict(UnifiedLog log) throws IOException, InterruptedException {
     String segment = log.activeSegment().log().file().getPath();
     var dd = new ProcessBuilder("dd", "if=" + segment, "iflag=nocache", "count=0", "status=none");

@@ -13,9 +13,15 @@
       <version>${kafka.version}</version>
     </dependency>
     <dependency>
+      <!-- Overrides Kafka's 1.7, which cannot load the provider below. -->
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+      <version>2.0.20</version>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>1.7.36</version>
+      <version>2.0.20</version>
     </dependency>
   </dependencies>
 </project>

@@ -40,7 +40,7 @@ class SmallTransactionTest extends KilledJob {
     long inputRecords = clients.highWatermark(INPUT) - 1; // without the marker
     List<Long> sizes = transactionSizes(clients.read(OUTPUT));
     assertEquals(distances(positions, inputRecords), sizes);
-    assertEquals(Map.of(INPUT, positions.get(positions.size() - 1)), clients.groupOffsets(JOB));
+    assertEquals(Map.of(INPUT, positions.getLast()), clients.groupOffsets(JOB));
     // Kafka repeats the marker of the last transaction.
     long end = sizes.stream().mapToLong(size -> size + 1).sum() + 1;
     assertEquals(end, clients.highWatermark(OUTPUT));

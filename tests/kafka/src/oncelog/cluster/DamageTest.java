@@ -152,7 +152,7 @@ class DamageTest {
       consumer.assign(List.of(partition(damage)));
       return Wait.within(patience, () -> {
         consumer.poll(Duration.ofMillis(100)).forEach(record -> keys.add(record.key()));
-        return keys.contains(KEYS.get(KEYS.size() - 1));
+        return keys.contains(KEYS.getLast());
       }) ? keys : null;
     } catch (KafkaException | IllegalStateException failure) {
       return null;

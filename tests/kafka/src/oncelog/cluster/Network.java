@@ -81,9 +81,7 @@ final class Network implements AutoCloseable {
   }
 
   private static void inBackground(Runnable task) {
-    Thread thread = new Thread(task, "proxy");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("proxy").daemon().start(task);
   }
 
   private void accept(ServerSocket listener, Node callee, int port) {

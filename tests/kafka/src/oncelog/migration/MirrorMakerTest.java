@@ -25,7 +25,7 @@ class MirrorMakerTest {
   @Test
   void copiesCommittedRecordsAndGroupOffsetsFromARunningBroker() throws Exception {
     box.run("mvn", "-q", "-B", "-f", Env.source().resolve("tests/kafka/mirror-maker.xml"),
-        "org.apache.maven.plugins:maven-dependency-plugin:2.8:copy-dependencies",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
         "-DoutputDirectory=" + box.path("libs")).ok();
     var orders = new TopicPartition("orders", 0);
     Serve source = new Serve(box, box.path("data")).start();

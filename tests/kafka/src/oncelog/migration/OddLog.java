@@ -56,7 +56,7 @@ final class OddLog {
         end += random.nextInt(1000);
       }
       var records = new SimpleRecord[1 + random.nextInt(4)];
-      Arrays.setAll(records, unused -> nextRecord());
+      Arrays.setAll(records, _ -> nextRecord());
       append(partition, CODECS.get(random.nextInt(CODECS.size())), records);
     }
     if (random.nextInt(4) == 0) {

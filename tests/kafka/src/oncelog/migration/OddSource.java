@@ -113,7 +113,7 @@ final class OddSource {
         continue;
       }
       var committed = new OffsetAndMetadata(random.nextLong(entry.getValue().end + 3), metadata);
-      groups.computeIfAbsent(id, unused -> new HashMap<>()).put(entry.getKey(), committed);
+      groups.computeIfAbsent(id, _ -> new HashMap<>()).put(entry.getKey(), committed);
       Sources.append(directory.resolve("__consumer_offsets-0"), MemoryRecords.withRecords(
           offsetRecords++, Compression.NONE, 0, offsetRecord(id, entry.getKey(), committed)));
     }

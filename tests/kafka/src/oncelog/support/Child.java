@@ -16,11 +16,8 @@ import java.util.concurrent.TimeUnit;
 /** A child process whose output goes to files. The kernel kills it when this JVM dies. */
 public final class Child implements AutoCloseable {
   // The parent-death signal is sent when the forking thread ends, so that thread must not end.
-  private static final ExecutorService LAUNCHER = Executors.newSingleThreadExecutor(task -> {
-    Thread thread = new Thread(task, "launcher");
-    thread.setDaemon(true);
-    return thread;
-  });
+  private static final ExecutorService LAUNCHER =
+      Executors.newSingleThreadExecutor(Thread.ofPlatform().name("launcher").daemon().factory());
   private static final int TAIL_LENGTH = 4000;
 
   private final Path out;

@@ -79,9 +79,7 @@ public final class FaultyProxy implements AutoCloseable {
   }
 
   private static void inBackground(Runnable task) {
-    Thread thread = new Thread(task, "proxy");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().name("proxy").daemon().start(task);
   }
 
   private void accept() {
@@ -132,7 +130,7 @@ public final class FaultyProxy implements AutoCloseable {
     while (next != null && next != END) {
       ByteBuffer response = next.error() == Errors.NONE
           ? readFrame(broker) : errorResponse(next.request().duplicate(), next.error());
-      Thread.sleep(next.delay().toMillis());
+      Thread.sleep(next.delay());
       isLost |= drops(next.request(), response.duplicate(), isLost);
       if (!isLost) {
         writeFrame(client, response);

@@ -29,11 +29,11 @@ public record Release(String version, Map<String, String> row) {
   }
 
   public static Release oldest() throws IOException {
-    return supported().get(0);
+    return supported().getFirst();
   }
 
   public static Release newest() throws IOException {
-    return supported().get(supported().size() - 1);
+    return supported().getLast();
   }
 
   /** The broker's jars. The first call in a build directory downloads them. */
@@ -42,7 +42,7 @@ public record Release(String version, Map<String, String> row) {
     if (!Files.exists(directory)) {
       try (Sandbox box = new Sandbox()) {
         box.run("mvn", "-q", "-B", "-f", Env.source().resolve("tests/kafka/release.xml"),
-            "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies",
+            "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
             "-Dkafka.version=" + version, "-DoutputDirectory=" + directory + ".partial").ok();
       }
       Files.move(Path.of(directory + ".partial"), directory);

@@ -32,7 +32,7 @@ public final class WarmUp {
       rates.add(run.call());
     }
     System.err.printf("%s: warm after %d runs, from %,.0f/s to %,.0f/s%n", name, rates.size(),
-        rates.get(0), rates.get(rates.size() - 1));
+        rates.getFirst(), rates.getLast());
     return true;
   }
 

@@ -250,7 +250,7 @@ final class RandomRequests {
   private MemoryRecords idempotent(Compression codec, int producerId, int epoch, int sequence,
       SimpleRecord[] drawn) {
     SimpleRecord[] first = firstRecords.computeIfAbsent(
-        List.of(producerId, epoch, sequence, drawn.length), unused -> drawn);
+        List.of(producerId, epoch, sequence, drawn.length), _ -> drawn);
     var records = new SimpleRecord[drawn.length];
     Arrays.setAll(records, i -> new SimpleRecord(
         drawn[i].timestamp(), first[i].key(), first[i].value(), first[i].headers()));
