@@ -10,7 +10,7 @@ class Step(NamedTuple):
     def __str__(self) -> str:
         return " ".join([self.call, *(f"{name}={value}" for name, value in self.arguments.items())])
 
-    def without(self, name: str) -> "Step":
+    def without(self, name: str) -> Step:
         return Step(self.call, {key: value for key, value in self.arguments.items() if key != name})
 
 

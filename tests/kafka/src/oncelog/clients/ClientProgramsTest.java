@@ -58,12 +58,12 @@ class ClientProgramsTest {
     verify(broker, box.java(JavaProgram.class.getName(), broker.address()).await().ok().out());
   }
 
-  /** sarama does not negotiate: the suffix is its Version setting, which selects API versions. */
+  /** The suffix is the Version setting of sarama, which limits its API versions. */
   @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {
-    "sarama", "sarama-2.4.0", "sarama-2.8.0", "sarama-4.0.0", "franz-go", "aiokafka",
-    "confluent-kafka"})
+    "sarama-2.1.0", "sarama-2.4.0", "sarama", "sarama-4.0.0", "sarama-4.3.1", "franz-go",
+    "aiokafka", "confluent-kafka"})
   void otherLanguages(String client) throws Exception {
     Serve broker = new Serve(box, box.path("data")).start();
     verify(broker, box.run(LAUNCHER, client, broker.address()).ok().out());
