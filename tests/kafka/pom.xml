@@ -114,7 +114,11 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
         <configuration>
-          <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+          <!-- Kafka loads native codecs, and unmaps its indexes with sun.misc.Unsafe. -->
+          <argLine>
+            -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+            --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+          </argLine>
           <failIfNoTests>true</failIfNoTests>
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
