@@ -17,6 +17,11 @@ ENDS_WITHOUT_COMMIT = "|".join(
         r"Producer\.send_offsets .*(metadata=m\*|fingerprint=f\*300|topic_id=invalid|offset=-1)",
     )
 )
+SEND_OFFSETS = r"Producer\.send_offsets"
+# The coordinator and the offset store disagree about the number of its partitions.
+MISMATCHED_OFFSETS_TOPIC = (
+    r"Backend\.open(?!.* offsets\.partitions=2).* coordinator\.offsets_partitions=2"
+)
 LINGERING_OPEN = r"Producer\.open(?!.* (transactional_id|reopen)=) .*linger_ms="
 SEND = r"Producer\.send(_to)?\b"
 SAME_SEQUENCES = ("partition", "batch.producer.id", "batch.producer.epoch", "count")
@@ -39,9 +44,30 @@ def keeps_journaled_records(found: Difference) -> bool:
 
 
 def follows_uncommitted_offsets(found: Difference) -> bool:
-    """The consumer's input was sent in a transaction that cannot commit."""
-    was_sent = has_steps(found, r"Consumer\.poll", r"Producer\.send_offsets")
-    return was_sent and has_steps(found, r"Producer\.begin", ENDS_WITHOUT_COMMIT)
+    """The consumer's input was sent in a transaction that cannot commit its offsets."""
+    return has_steps(found, r"Consumer\.poll", SEND_OFFSETS) and (
+        has_steps(found, r"Producer\.begin", ENDS_WITHOUT_COMMIT)
+        or has_steps(found, MISMATCHED_OFFSETS_TOPIC, SEND_OFFSETS)
+        or has_steps(found, SEND_OFFSETS, r"OffsetStore\.remove_topic(?!.* topic=b)")
+        or sends_offsets_while_fenced(found)
+    )
+
+
+def sends_offsets_while_fenced(found: Difference) -> bool:
+    """Another producer was opened with the sender's transactional id."""
+    ids: dict[str, str | None] = {}
+    owners: dict[str, str] = {}
+    for step in found.program:
+        producer = step.arguments.get("producer", "0")
+        if step.call == "Producer.open":
+            ids[producer] = step.arguments.get("transactional_id")
+        if (name := ids.get(producer)) is None:
+            continue
+        if step.call == "Producer.open":
+            owners[name] = producer
+        elif step.call == "Producer.send_offsets" and owners[name] != producer:
+            return True
+    return False
 
 
 def has_unflushed_records(found: Difference) -> bool:

@@ -38,6 +38,25 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         ("Producer.destroy;", ""),
         ("(absent) | ok", "ok | (absent)"),
     ],
+    "Backend.open coordinator.offsets_partitions=2;Consumer.poll;Producer.begin;"
+    "Producer.send_offsets;Consumer.poll | result.status | ok | INVALID_TXN_STATE": [
+        ("partitions=2", "partitions=1"),
+        ("partitions=2", "partitions=2 offsets.partitions=2"),
+        ("Producer.send_offsets;", ""),
+    ],
+    "Producer.open transactional_id=t;Consumer.poll;Producer.open transactional_id=t producer=1;"
+    "Producer.begin;Producer.send_offsets;Consumer.poll | result.status | ok | INVALID_TXN_STATE": [
+        ("=t producer=1", "=u producer=1"),
+        (" producer=1", ""),
+        ("send_offsets", "send_offsets producer=1"),
+        (" transactional_id=t", ""),
+    ],
+    "Consumer.poll;Producer.begin;Producer.send_offsets;OffsetStore.remove_topic;Consumer.poll"
+    " | result.status | ok | INVALID_TXN_STATE": [
+        ("remove_topic", "remove_topic topic=b"),
+        ("Producer.send_offsets;", ""),
+        (";OffsetStore.remove_topic", ""),
+    ],
     "Producer.open linger_ms=50000;Producer.send;Backend.close | result.status | ok | NOT_OPEN": [
         (" linger_ms=50000", ""),
         ("=50000", "=50000 transactional_id=t"),
