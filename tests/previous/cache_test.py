@@ -9,6 +9,7 @@ from pathlib import Path
 SCRIPT = """
     set -euo pipefail
     source "$0"
+    use_toolchain() { :; }
     build_commit() { mkdir -p "$2"; echo building; "$OUTCOME"; echo built; }
     install_release "$1"
 """
