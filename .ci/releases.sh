@@ -64,6 +64,7 @@ install_release() {
     return 1
   fi
   commit=$(project_git rev-parse "$1^{commit}")
+  use_toolchain
   # Systems that share a cache cannot link each other's objects.
   compiler=$("${CXX:-c++}" -v 2>&1 | sha256sum)
   RELEASE_PREFIX=$(releases_folder)/${commit:0:12}-${compiler:0:8}

@@ -25,8 +25,6 @@ KAFKA_TEST_PACKAGES=(librdkafka-dev kcat openssl time)
 # install_clients: all of them; kafkajs goes to build/kafkajs.
 install_clients() {
   install_packages "${CLIENT_PACKAGES[@]}"
-  # Node.js may have come from elsewhere, with an npm of its own.
-  command -v npm >/dev/null || install_packages nodejs npm
   [[ -d build/kafkajs/node_modules/kafkajs ]] ||
     npm install --prefix build/kafkajs --no-audit --no-fund --loglevel=error "$KAFKAJS" ||
     echo "npm could not install $KAFKAJS: its tests are skipped" >&2
@@ -85,6 +83,27 @@ install_packages() {
   rm -f "$log"
 }
 
+# is_at_least MINIMUM VERSION
+is_at_least() {
+  printf '%s\n' "$@" | sort -V -C
+}
+
+# The build needs GCC 16 and CMake 4.4, and Debian 12 and 13 have neither. On a system that lacks
+# them, this takes Debian's clang 22 and CMake's own package from PyPI.
+use_toolchain() {
+  if [[ -z ${CXX:-} ]] && ! is_at_least 16 "$(c++ -dumpversion)"; then
+    install_packages clang-22
+    export CXX=clang++-22
+  fi
+  if ! is_at_least 4.4 "$(cmake --version | sed -n '1s/.* //p')"; then
+    if [[ ! -x build/cmake/cmake/data/bin/cmake ]]; then
+      install_packages python3-pip ca-certificates
+      python3 -m pip install --quiet --root-user-action=ignore --target build/cmake 'cmake==4.4.*'
+    fi
+    export PATH=$PWD/build/cmake/cmake/data/bin:$PATH
+  fi
+}
+
 # cache_holds BUILD -DNAME=VALUE...: whether all of these are what BUILD was configured with last.
 cache_holds() {
   local argument
@@ -99,6 +118,7 @@ cache_holds() {
 # itself. In the release build, warnings are errors once ONCELOG_WERROR=ON was in the environment;
 # the build remembers that, so that all scripts keep sharing its objects.
 configure() {
+  use_toolchain
   if [[ -n ${ONCELOG_WERROR:-} ]]; then set -- "$@" "-DONCELOG_WERROR=$ONCELOG_WERROR"; fi
   local preset=$1 build=build/$1 stamp=build/$1/.configured
   local wanted="$PWD $*"
@@ -106,10 +126,6 @@ configure() {
   if [[ -f $build/build.ninja && -f $stamp && $(<"$stamp") == "$wanted" &&
     ! /var/lib/dpkg/status -nt $stamp ]] && cache_holds "$build" "${@:2}"; then
     return 0
-  fi
-  if ! printf '3.25\n%s\n' "$(cmake --version | sed -n '1s/.* //p')" | sort -V -C; then
-    echo "oncelog needs CMake 3.25 or later; 'pip install cmake' installs a current one" >&2
-    return 1
   fi
   local -a fresh=()
   # A build folder made elsewhere (a copied checkout) cannot be reused.
@@ -238,10 +254,12 @@ build() {
   fi
 }
 
-# maven ARGUMENT...: runs Maven on tests/kafka. A JDK or Maven from another source is accepted.
+# maven ARGUMENT...: runs Maven on tests/kafka. The project file refuses versions that are too old.
 maven() {
-  command -v javac >/dev/null || install_packages default-jdk-headless
-  command -v mvn >/dev/null || install_packages maven
+  if ! command -v mvn >/dev/null; then
+    echo "this needs JDK 25 and Maven 3.10, but there is no mvn on PATH" >&2
+    return 1
+  fi
   MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" \
     mvn --batch-mode --no-transfer-progress --file tests/kafka/pom.xml "$@"
 }
@@ -254,5 +272,6 @@ exec_kafka_java() {
   ONCELOG=$(realpath -e "${ONCELOG:-build/release/bin/oncelog}")
   export ONCELOG
   maven --quiet test-compile dependency:build-classpath "-Dmdep.outputFile=$out/bench.classpath"
-  exec java -cp "$(<"$out/bench.classpath"):$out/test-classes" "$@"
+  exec java --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
+    -cp "$(<"$out/bench.classpath"):$out/test-classes" "$@"
 }

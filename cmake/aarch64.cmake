@@ -1,7 +1,8 @@
-# Toolchain file for Debian's aarch64 cross compiler and the libraries that `.ci/run aarch64` unpacks.
+# Toolchain file for aarch64, with the libraries that `.ci/run aarch64` installs and unpacks.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_CXX_COMPILER clang++-22)
+set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
 
 cmake_path(SET arm64_root NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../build/arm64/root)
 set(CMAKE_FIND_ROOT_PATH ${arm64_root})

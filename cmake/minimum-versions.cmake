@@ -1,9 +1,9 @@
 # Refuses a compiler or library that is too old during configuration, instead of minutes later.
-if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12) OR
-    (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14))
-  message(FATAL_ERROR "oncelog needs g++ 12, clang 14 or later, but ${CMAKE_CXX_COMPILER} is "
-    "version ${CMAKE_CXX_COMPILER_VERSION}. Install a newer compiler (Ubuntu 22.04: g++-12; "
-    "RHEL 9: gcc-toolset-13), delete ${CMAKE_BINARY_DIR}, and name the compiler in CXX.")
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16) OR
+    (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "oncelog needs g++ 16, clang 22 or later, but ${CMAKE_CXX_COMPILER} is "
+    "version ${CMAKE_CXX_COMPILER_VERSION}. Install a newer compiler (Debian: clang-22), delete "
+    "${CMAKE_BINARY_DIR}, and name the compiler in CXX.")
 endif()
 
 # `alternative` completes the sentence "Install a newer one, or ...".

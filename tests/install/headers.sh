@@ -7,7 +7,7 @@ prefix=$1
 source "$(dirname "${BASH_SOURCE[0]}")/use_prefix.sh"
 read -ra flags <<<"$(pkg-config --cflags oncelog-c)"
 compilers=(g++)
-if command -v clang++ >/dev/null; then compilers+=(clang++); fi
+if command -v clang++-22 >/dev/null; then compilers+=(clang++-22); fi
 
 fail() {
   echo "FAILED  $*"
@@ -52,7 +52,6 @@ expect_clear_error() {
     fail "$1 -std=$2 $3: ${#errors[@]} errors, the first: ${errors[0]-}"
 }
 
-# C++14 is the default of clang 14.
 check_old_standard() {
   local path header compiler
   for path in "$prefix"/include/oncelog/*.h; do

@@ -21,8 +21,8 @@ configure_source() {
 }
 
 check_old_compiler() {
-  CXX=g++ CXXFLAGS='-U__GNUC__ -D__GNUC__=11' \
-    expect_refusal 'needs g\+\+ 12.* is version 11\..*CXX' configure_source
+  CXX=g++ CXXFLAGS='-U__GNUC__ -D__GNUC__=15' \
+    expect_refusal 'needs g\+\+ 16.* is version 15\..*CXX' configure_source
 }
 
 check_old_libraries() {

@@ -1,8 +1,9 @@
 # The driver, as a project of its own that finds an installed release. Within oncelog's build the
 # target only provides the linter's compile commands.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 if(NOT TARGET oncelog)
   project(oncelog_release_driver LANGUAGES CXX)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
   find_package(oncelog REQUIRED COMPONENTS sim PATHS ${ONCELOG_PREFIX} NO_DEFAULT_PATH)
 endif()
 

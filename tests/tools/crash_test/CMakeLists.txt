@@ -2,7 +2,6 @@
 if(ONCELOG_BUILD_TOOLS)
   # Without sanitizers, because LeakSanitizer cannot run under ptrace.
   add_executable(oncelog_sample_writer sample_writer.cc)
-  target_compile_features(oncelog_sample_writer PRIVATE cxx_std_20)
   target_compile_options(oncelog_sample_writer PRIVATE -O0 -g1)
   target_link_libraries(oncelog_sample_writer PRIVATE Threads::Threads)
   # Source lines must be found without this section, which clang does not write.

@@ -1,7 +1,7 @@
 # Writes the copy of one source that has its planted bugs.
 #
 #   cmake -DROOT=DIRECTORY -DSOURCE=RELATIVE-PATH -DSUBSTITUTIONS=FILE -DCOPY=FILE -P plant.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 function(plant file text replacement)
   if(NOT file STREQUAL SOURCE)

@@ -30,9 +30,9 @@ ApiVersionsResponse controller_versions() {
 
 /// Only CreateTopics can be forwarded.
 EnvelopeResponse open_envelope(ControllerModel& model, const EnvelopeRequest& envelope) {
-  std::vector<std::byte> frame(kLengthBytes);
   const auto inner = std::as_bytes(std::span(envelope.request));
-  frame.insert(frame.end(), inner.begin(), inner.end());
+  std::vector<std::byte> frame(kLengthBytes + inner.size());
+  std::ranges::copy(inner, frame.data() + kLengthBytes);
   RequestHeader header;
   const auto request = decode_frame<CreateTopicsRequest>(describe_request_start, header, frame);
   if (!request || header.api != api::kCreateTopics) return {"", KafkaError::kInvalidRequest};
