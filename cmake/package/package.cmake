@@ -3,6 +3,10 @@
 add_subdirectory(tools/common/standalone)
 oncelog_install_program(_standalone COMPONENT standalone EXCLUDE_FROM_ALL)
 oncelog_install_program(_debian COMPONENT debian EXCLUDE_FROM_ALL)
+# The C library must also load where libstdc++ is Debian's. A sanitizer has to intercept the shared one.
+if(NOT ONCELOG_SANITIZE)
+  target_link_options(oncelog_c PRIVATE -static-libstdc++)
+endif()
 
 # The tarball contains these libraries, so it carries their licences.
 set(licence_rule DESTINATION ${CMAKE_INSTALL_DOCDIR}/third-party COMPONENT standalone EXCLUDE_FROM_ALL)
@@ -15,7 +19,8 @@ install(FILES /usr/share/common-licenses/LGPL-2.1 /usr/share/common-licenses/Apa
   /usr/share/common-licenses/LGPL-3 /usr/share/common-licenses/GPL-3 ${licence_rule})
 install(FILES /usr/share/doc/libabsl-dev/copyright RENAME libabsl-dev OPTIONAL ${licence_rule})
 # So do the program's Debian package and the static C library, for these.
-foreach(name IN ITEMS libre2-dev libabsl-dev libfuse3-dev libfmt-dev libcli11-dev nlohmann-json3-dev)
+foreach(name IN ITEMS libre2-dev libabsl-dev libfuse3-dev libfmt-dev libcli11-dev nlohmann-json3-dev
+    libstdc++6)
   install(FILES /usr/share/doc/${name}/copyright RENAME ${name} OPTIONAL
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/third-party COMPONENT debian EXCLUDE_FROM_ALL)
 endforeach()

@@ -63,10 +63,10 @@ apt_get purge oncelog
 
 echo "== the packages liboncelog-c1 and liboncelog-dev"
 install_package liboncelog-c1
-install_package liboncelog-dev g++ pkg-config cmake ninja-build cargo golang-go
+install_package liboncelog-dev g++ pkg-config cmake ninja-build
 as_user /opt/tests/examples.sh /usr c c_static outbox epoll
 install_package oncelog libcurl4 librdkafka1
-as_user /opt/tests/guides.sh /usr broker latency rust rust_shared go go_shared go_queue
+as_user /opt/tests/guides.sh /usr broker latency
 as_user /opt/tests/calls/check.sh /usr
 as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
   cmake --build build -- --quiet; build/consumer data; build/simulated; build/bucket'

@@ -20,6 +20,8 @@ dpkg-deb --field oncelog_*.deb Depends |
   expect_none "an optional library is required" -E 'curl|rdkafka|rocksdb|sqlite|-dev'
 dpkg-deb --field oncelog_*.deb Depends |
   expect_none "a dependency differs between Debian 12 and 13" -E 'libfmt|libre2|libabsl|libfuse'
+for package in oncelog_*.deb liboncelog-c1_*.deb; do dpkg-deb --field "$package" Depends; done |
+  expect_none "a package needs the compiler's libstdc++, which Debian may lack" -F 'libstdc++'
 dpkg-deb --field liboncelog-c1_*.deb Depends |
   expect_none "the runtime package needs a development package" -e -dev
 dpkg-deb --field oncelog_*.deb Depends | grep -o libssl3
@@ -34,7 +36,7 @@ for package in ./*.deb; do dpkg-deb --fsys-tarfile "$package" | tar -t; done | s
 # The packages work together.
 for package in ./*.deb; do dpkg-deb --extract "$package" "$scratch/packages"; done
 "$here/examples.sh" "$scratch/packages/usr" c_static
-"$here/guides.sh" "$scratch/packages/usr" broker latency_briefly rust go rust_queue go_queue
+"$here/guides.sh" "$scratch/packages/usr" broker latency_briefly rust rust_shared go go_shared rust_queue go_queue
 
 grep -rHoP --include='*.md' '\]\(\K[\w./-]+\.md' "$scratch/packages/usr/share/doc/liboncelog-dev" |
   while IFS=: read -r page link; do [[ -e ${page%/*}/$link ]] || echo "$page: $link"; done |

@@ -2,8 +2,9 @@
 #
 # standalone  For the tarball. It needs only glibc 2.34 and its libgcc_s, which stay shared because
 #             S3, `migrate` and the benchmark peers load libraries at run time.
-# debian      For the Debian package. Only the libraries whose packages differ between Debian 12 and
-#             13 are linked in, so the others get the system's security updates.
+# debian      For the Debian package. Only libstdc++, which is older in Debian than in GCC 16, and the
+#             libraries whose packages differ between Debian 12 and 13 are linked in. The others get
+#             the system's security updates.
 find_package(fmt REQUIRED)
 add_library(oncelog_debian_support STATIC EXCLUDE_FROM_ALL fmt.cc)
 add_library(oncelog_standalone_support STATIC EXCLUDE_FROM_ALL crc32c.cc elfutils.cc glibc.cc isal.cc)
@@ -55,6 +56,6 @@ foreach(program IN ITEMS oncelog_program ${ONCELOG_HELPER_PROGRAMS})
       Threads::Threads ${CMAKE_DL_LIBS})
     set_target_properties(${program}_${kind} PROPERTIES OUTPUT_NAME ${name} LINKER_LANGUAGE CXX
       RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/${kind})
+    target_link_options(${program}_${kind} PRIVATE -static-libstdc++)
   endforeach()
-  target_link_options(${program}_standalone PRIVATE -static-libstdc++)
 endforeach()
