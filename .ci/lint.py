@@ -13,6 +13,7 @@ checked together. Unlike #include, concatenation keeps the checks that look only
 import argparse
 import functools
 import hashlib
+import itertools
 import json
 import os
 import re
@@ -33,7 +34,7 @@ GROUP_FILES_MAX = 90
 # These define the functions of another source: if a library is absent, or for a smaller program.
 STAND_IN = ("_missing.cc", "/demo_main.cc")
 # Padding is deliberate: members are aligned to cache lines, and the order of public ones is fixed.
-# The leak check of clang 14 loses track of a moved std::function; LeakSanitizer covers leaks.
+# The leak check loses track of a moved std::function; LeakSanitizer covers leaks.
 ANALYZER_CHECKS = (
     "-*,clang-analyzer-*,-clang-analyzer-optin.performance.Padding,"
     "-clang-analyzer-cplusplus.NewDeleteLeaks"
@@ -65,7 +66,7 @@ def read_pairs(path: Path) -> set[tuple[str, ...]]:
 
 def substance(blob: str) -> list[str]:
     """A file's words, without what moving other files changes: includes and comments."""
-    text = re.sub(r"^#include .*", "", git("cat-file", "blob", blob), flags=re.M)
+    text = re.sub(r"^#include .*", "", git("cat-file", "blob", blob, check=False), flags=re.M)
     code = COMMENT.sub(lambda found: "" if found[0].startswith("//") else found[0], text)
     return code.split() + re.findall(r"NOLINT\S*", text)
 
@@ -77,7 +78,7 @@ def changed_since(base: str) -> set[str]:
     for row in rows.splitlines():
         fields, *paths = row.split("\t")
         *_, old, new, status = fields.split()
-        # Git gives no hash for a file with unstaged changes.
+        # For a file with unstaged changes, git gives no hash, or one that it has not stored.
         is_comparable = status[0] in "MR" and new.strip("0")
         if not (is_comparable and (old == new or substance(old) == substance(new))):
             changed.add(paths[-1])
@@ -90,7 +91,7 @@ class CleanResults:
     def __init__(self, folder: Path | None, exempt: set[tuple[str, ...]]) -> None:
         self.folder = folder
         self.exempt = exempt
-        version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
+        version = subprocess.run(["clang-tidy-22", "--version"], capture_output=True, check=True).stdout
         rules = [*git("ls-files", "--", "*.clang-tidy").splitlines(), BASELINE, __file__]
         self.rules = version.split(b"Host CPU")[0] + b"".join(map(file_hash, rules))
 
@@ -98,7 +99,7 @@ class CleanResults:
         """The file that stands for this run, or None if the run's inputs cannot be listed."""
         if self.folder is None:
             return None
-        command = ["clang++", "-M", "-w", *flags, source]
+        command = ["clang++-22", "-M", "-w", *flags, source]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             return None
@@ -131,6 +132,10 @@ def read_commands(build):
     return commands
 
 
+def shared_prefix_length(one: str, other: str) -> int:
+    return sum(itertools.takewhile(bool, map(str.__eq__, one, other)))
+
+
 def make_groups(selected, files, commands):
     """Returns (flags, paths) pairs that together cover every selected file."""
     by_include_name = {path.split("/include/")[-1]: path for path in files}
@@ -153,7 +158,7 @@ def make_groups(selected, files, commands):
     for path in sorted(selected, key=lambda name: (name.endswith(".h"), name)):
         if path in covered:
             continue
-        nearest = max(commands, key=lambda other: len(os.path.commonprefix([path, other])))
+        nearest = max(commands, key=functools.partial(shared_prefix_length, path))
         folder = "tests" if path.startswith("tests/") else os.path.dirname(path)
         groups[commands[nearest], path if path.endswith(STAND_IN) else folder].append(path)
         cover(path)
@@ -211,7 +216,7 @@ def check_group(flags, paths, checks, scratch, clean):
     entry = clean.entry(source, " ".join(paths), all_flags, checks)
     if entry and entry.exists():
         return [], []
-    command = ["clang-tidy", *options, source, "--", *all_flags]
+    command = ["clang-tidy-22", *options, source, "--", *all_flags]
     if checks == ANALYZER_CHECKS:
         command += ANALYZER_FLAGS
     done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)

@@ -3,7 +3,7 @@
 #
 # With `set -e` a step stops at its first failing command, unless it is called inside a condition.
 
-CHECK_PACKAGES=(git python3 ccache shellcheck clang clang-tidy clang-format libclang-rt-dev)
+CHECK_PACKAGES=(git python3 ccache shellcheck clang-22 clang-tidy-22 clang-format libclang-rt-22-dev)
 BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind jq python3-matplotlib)
 
 MAIN_REPORT=build/ctest-main.txt
@@ -79,10 +79,9 @@ step_shell() {
     xargs -0 shellcheck --external-sources
 }
 
-# Debian has no actionlint, so this builds it, in a version that Debian 12's Go 1.19 can compile.
+# Debian has no actionlint, so this builds it.
 step_workflows() {
-  command -v go >/dev/null || install_packages golang-go ca-certificates
-  GOBIN=$PWD/build/actionlint CGO_ENABLED=0 go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.7
+  GOBIN=$PWD/build/actionlint CGO_ENABLED=0 go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
   build/actionlint/actionlint .github/workflows/*.yml
 }
 
@@ -100,17 +99,14 @@ step_client_lint() {
     conanfile.py
 }
 
-# The C examples and the bindings. Toolchains from another source are accepted.
+# The C examples and the bindings.
 step_example_lint() {
-  clang-tidy --quiet --checks=-concurrency-mt-unsafe,-readability-identifier-naming \
+  clang-tidy-22 --quiet --checks=-concurrency-mt-unsafe,-readability-identifier-naming \
     docs/examples/c/*.c -- -std=c99 -Itxn/include
-  cargo clippy --version &>/dev/null || install_packages cargo rust-clippy
-  cargo fmt --version &>/dev/null || install_packages rustfmt
-  command -v go >/dev/null || install_packages golang-go ca-certificates
   local root=$PWD
   cd "$root/tools/bindings/rust" || return
   cargo fmt --check
-  rustfmt --check --edition 2021 "$root/bench/raft-engine/src/main.rs" examples/job_queue/src/main.rs
+  rustfmt --check --edition 2024 "$root/bench/raft-engine/src/main.rs" examples/job_queue/src/main.rs
   # The linters need only the headers, not an installed library.
   export PKG_CONFIG=true
   cargo clippy --quiet --locked --offline --all-targets --target-dir "$root/build/cargo" -- -D warnings
@@ -192,8 +188,6 @@ step_container() {
 
 step_dist() {
   install_packages mandoc openssl
-  command -v go >/dev/null || install_packages golang-go ca-certificates
-  command -v cargo >/dev/null || install_packages cargo
   ./package
   tests/install/packages.sh build/release/packages
 }
@@ -427,6 +421,7 @@ step_current_gcc() {
       snappy fmt cli11 nlohmann_json librdkafka openssl pcre2 re2 libseccomp elfutils libcurl
   fi
   build/conda/bin/g++ --version | sed -n 1p
+  use_toolchain
   # Always through the preset, whose environment hides the system's pkg-config files.
   cmake --preset current-gcc --log-level=WARNING
   build current-gcc oncelog_program
@@ -471,30 +466,31 @@ step_fetch_content() {
 
 step_cargo_git() {
   install_packages make
-  command -v cargo >/dev/null || install_packages cargo
   tests/install/cargo_git.sh
 }
 
 step_conan() {
-  install_packages make python3-venv
+  install_packages make
   [[ -x build/conan/bin/pip ]] || python3 -m venv --clear build/conan
-  build/conan/bin/pip install --quiet --disable-pip-version-check conan==2.34.0
+  build/conan/bin/pip install --quiet --disable-pip-version-check conan==2.36.0
   PATH=$PWD/build/conan/bin:$PATH tests/install/conan.sh "${CMAKE_BUILD_PARALLEL_LEVEL:-$(build_jobs /)}"
 }
 
+# Builds the packages with Debian's own programs alone, and installs them on fresh systems.
 step_debian() {
   local -a as_root=()
   [[ $EUID -eq 0 ]] || as_root=(sudo)
   install_packages debootstrap
   install_minio
-  ./package
   # Not under build/, where root's files would stop an ordinary user from reading or removing it.
   local work release status=0
   work=$(mktemp -d -p /var/tmp oncelog-debian.XXXXXX)
+  project_git checkout-index --all --prefix="$work/source/"
+  env -u CXX PATH=/usr/sbin:/usr/bin:/sbin:/bin "$work/source/package"
   # Packages install on the release that built them, and on later ones.
   for release in $({ sed -n 's/^VERSION_CODENAME=//p' /etc/os-release && echo trixie; } | uniq); do
-    "${as_root[@]}" tests/install/debian.sh build/release/packages "$work/$release" "$release" \
-      "$MINIO" || status=$?
+    "${as_root[@]}" tests/install/debian.sh "$work/source/build/release/packages" \
+      "$work/$release" "$release" "$MINIO" || status=$?
   done
   "${as_root[@]}" rm -rf --one-file-system "$work"
   return "$status"
