@@ -67,7 +67,7 @@ void read_repairs(FileSystem& files, const std::string& text) {
 void read_times(FileSystem& files, const std::string& text) {
   put_file(files, "oncelog.in-sync-times", StateFile().encode(text));
   for (const auto& [name, entry] : broker::read_in_sync_times(files, kDataDir))
-    require(!name.empty() && text.find(name) != std::string::npos);
+    require(!name.empty() && text.contains(name));
 }
 
 void read_deletion_note(FileSystem& files, const std::string& text) {
@@ -75,7 +75,7 @@ void read_deletion_note(FileSystem& files, const std::string& text) {
   const auto logs = broker::load_deletion_note(files, std::string(kDataDir) + "/note");
   if (!is_valid(logs.status())) return;
   for (const broker::DeletedRemoteLog& log : *logs)
-    require(!log.topic_id.empty() && text.find(log.name.topic) != std::string::npos);
+    require(!log.topic_id.empty() && text.contains(log.name.topic));
 }
 
 void read_settings(FileSystem& files, const std::string& text) {

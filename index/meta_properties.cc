@@ -61,7 +61,7 @@ bool append_escape(std::string_view text, std::size_t& i, std::string& out) {
 
 // Reads and unescapes a key or value up to a character in `stops`, and moves `i` there.
 bool read_token(std::string_view line, std::string_view stops, std::size_t& i, std::string& out) {
-  for (; i < line.size() && stops.find(line[i]) == std::string_view::npos; ++i) {
+  for (; i < line.size() && !stops.contains(line[i]); ++i) {
     if (line[i] != '\\') {
       out += line[i];
     } else if (!append_escape(line, i, out)) {
@@ -112,10 +112,10 @@ Result<std::map<std::string, std::string>> read_properties(std::string_view text
     std::string value;
     std::size_t i = 0;
     if (!read_token(line, "=: \t\f", i, key)) return damaged_line(number, "bad escape");
-    while (i < line.size() && kPropertyBlanks.find(line[i]) != std::string_view::npos)
+    while (i < line.size() && kPropertyBlanks.contains(line[i]))
       ++i;
     if (i < line.size() && (line[i] == '=' || line[i] == ':')) ++i;
-    while (i < line.size() && kPropertyBlanks.find(line[i]) != std::string_view::npos)
+    while (i < line.size() && kPropertyBlanks.contains(line[i]))
       ++i;
     if (!read_token(line, "", i, value)) return damaged_line(number, "bad escape");
     out.insert_or_assign(std::move(key), std::move(value));
@@ -136,7 +136,7 @@ std::string escaped(std::string_view value) {
     } else if (c == '\f') {
       out += "\\f";
     } else {
-      const bool special = std::string_view("\\=:#!").find(c) != std::string_view::npos;
+      const bool special = std::string_view("\\=:#!").contains(c);
       if (special || (c == ' ' && i == 0)) out += '\\';
       out += c;
     }

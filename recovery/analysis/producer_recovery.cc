@@ -193,6 +193,7 @@ void ProducerRecovery::date_and_expire() {
 void ProducerRecovery::choose_state_snapshots() {
   plan_.state_snapshots.clear();
   std::vector<Offset> bases;
+  bases.reserve(plan_.segments.size());
   for (const SegmentPlan& segment : plan_.segments)
     bases.push_back(segment.open.base_offset);
   // A log without segments gets one at its start offset.

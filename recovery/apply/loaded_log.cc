@@ -107,6 +107,7 @@ const RecoveryReport& report_of(const RecoveryPlan& plan) {
 
 std::vector<std::string> actions_of(const RecoveryPlan& plan) {
   std::vector<std::string> out;
+  out.reserve(plan.names.removals.size());
   for (const std::string& name : plan.names.removals)
     out.push_back(removal_text(name, plan.names.set_aside.contains(name)));
   for (const FileRename& rename : plan.names.renames)

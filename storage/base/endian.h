@@ -17,16 +17,7 @@ namespace oncelog {
 /// one load and one swap, and every header field is read through this function.
 template <std::unsigned_integral T>
 T swap_if_little_endian(T value) {
-  if constexpr (std::endian::native == std::endian::big || sizeof(T) == 1) {
-    return value;
-  } else if constexpr (sizeof(T) == 2) {
-    return __builtin_bswap16(value);
-  } else if constexpr (sizeof(T) == 4) {
-    return __builtin_bswap32(value);
-  } else {
-    static_assert(sizeof(T) == 8);
-    return __builtin_bswap64(value);
-  }
+  return std::endian::native == std::endian::big ? value : std::byteswap(value);
 }
 
 /// Reads a big-endian integer at `position`. REQUIRES: position + sizeof(T) <= bytes.size().

@@ -58,7 +58,6 @@ Status check_journal_version(std::span<const std::byte> blocks);
 struct JournalLogName {
   std::array<std::uint8_t, 16> topic_id{};
   TopicPartition partition;
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang 14 sees a null pointer in the generated comparison
   friend auto operator<=>(const JournalLogName&, const JournalLogName&) = default;
   friend bool operator==(const JournalLogName&, const JournalLogName&) = default;
 };

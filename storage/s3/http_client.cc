@@ -51,7 +51,7 @@ std::string error_field(const std::string& body, const std::string& name) {
 Status check_path(const std::string& url) {
   const std::string path = url.substr(0, url.find('?'));
   for (const char* part : {"/./", "/../"}) {
-    if ((path + '/').find(part) != std::string::npos)
+    if ((path + '/').contains(part))
       return make_error(ErrorCode::kInvalidArgument, "a part of the key is '.' or '..'").at(path);
   }
   return {};

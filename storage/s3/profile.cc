@@ -52,7 +52,7 @@ class SectionParser {
     if (line[0] == '[') {
       section_ = &sections_[section_name(trimmed(line.substr(1, line.find(']') - 1)))];
       outer_key_.clear();
-      return line.find(']') != std::string_view::npos;
+      return line.contains(']');
     }
     return section_ != nullptr && add_setting(line, raw.find_first_not_of(" \t"), place);
   }

@@ -30,7 +30,7 @@ Status parse_url(const std::string& url, Address& address) {
     return malformed(kName, url, "s3://BUCKET/PREFIX or file:///DIRECTORY");
   const std::string path = url.substr(kScheme.size()) + (url.ends_with('/') ? "" : "/");
   const std::string segments = '/' + path;
-  const auto has = [&](const char* part) { return segments.find(part) != std::string::npos; };
+  const auto has = [&](const char* part) { return segments.contains(part); };
   if (!is_name(path, "._-/") || has("//") || has("/./") || has("/../"))
     return malformed(kName, url, "s3://BUCKET/PREFIX, with names of letters, digits and ._-");
   address.bucket = path.substr(0, path.find('/'));

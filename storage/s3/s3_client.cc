@@ -78,8 +78,8 @@ Result<bool> S3Client::remove_together(std::span<const std::string> keys,
                                        const std::stop_token& stop) {
   std::string xml = "<Delete><Quiet>true</Quiet>";
   for (const std::string& key : keys) {
-    if (!is_name(address_.prefix + key, "._-/")) return false;      // XML cannot express every key
-    if ((key + '/').find("./") != std::string::npos) return false;  // `remove` checks such a key
+    if (!is_name(address_.prefix + key, "._-/")) return false;  // XML cannot express every key
+    if ((key + '/').contains("./")) return false;               // `remove` checks such a key
     xml.append("<Object><Key>").append(address_.prefix).append(key).append("</Key></Object>");
   }
   xml += "</Delete>";
@@ -90,7 +90,7 @@ Result<bool> S3Client::remove_together(std::span<const std::string> keys,
                       .headers = {checksum},
                       .body = &body};
   ONCELOG_TRY_ASSIGN(const HttpResponse response, send(std::move(request), stop));
-  return response.ok() && response.body.find("<DeleteResult") != std::string::npos &&
+  return response.ok() && response.body.contains("<DeleteResult") &&
          xml_elements(response.body, "Error").empty();
 }
 

@@ -41,7 +41,7 @@ std::optional<ObjectList> parse_listing(std::string_view xml, const std::string&
                                         const std::string& prefix, std::string last_key) {
   const std::string truncated = xml_text(xml, "IsTruncated");
   if (truncated != "true" && truncated != "false") return std::nullopt;
-  if (xml.find("</ListBucketResult>") == std::string_view::npos) return std::nullopt;
+  if (!xml.contains("</ListBucketResult>")) return std::nullopt;
   ObjectList page{.entries = {}, .is_truncated = truncated == "true"};
   for (const std::string_view contents : xml_elements(xml, "Contents")) {
     const std::string key = xml_text(contents, "Key");

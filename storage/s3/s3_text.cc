@@ -39,7 +39,7 @@ bool reveals(std::string_view word, std::string_view secret) {
   constexpr std::size_t kPartBytes = 12;
   const std::size_t size = std::min(kPartBytes, secret.size());
   for (std::size_t at = 0; size > 0 && at + size <= word.size(); ++at) {
-    if (secret.find(word.substr(at, size)) != std::string_view::npos) return true;
+    if (secret.contains(word.substr(at, size))) return true;
   }
   return false;
 }
@@ -62,7 +62,7 @@ std::string lower_case(std::string_view text) {
 bool is_name(std::string_view text, std::string_view punctuation) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           punctuation.find(c) != std::string_view::npos;
+           punctuation.contains(c);
   });
 }
 
@@ -87,7 +87,7 @@ std::string percent_encode(std::string_view text, std::string_view kept) {
   std::string encoded;
   for (const char c : text) {
     const std::size_t byte = static_cast<unsigned char>(c);
-    if (is_unreserved(c) || kept.find(c) != std::string_view::npos) {
+    if (is_unreserved(c) || kept.contains(c)) {
       encoded += c;
     } else {
       encoded += {'%', kDigits[byte / 16], kDigits[byte % 16]};

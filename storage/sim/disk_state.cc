@@ -92,7 +92,7 @@ std::size_t DiskState::unsynced_changes() const {
 }
 
 ResolvedPath DiskState::find(const std::string& path) const {
-  if (path.find("..") == std::string::npos) return find_normalized(path);
+  if (!path.contains("..")) return find_normalized(path);
   return find_normalized(without_dot_dot(path));
 }
 

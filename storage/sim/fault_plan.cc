@@ -173,7 +173,7 @@ std::optional<FaultRule> FaultPlan::next(FaultPoint point, std::string_view path
   for (Armed& armed : rules_) {
     const FaultRule& rule = armed.rule;
     if (!covers(rule.on, point)) continue;
-    const bool is_path = rule.file.find('/') != std::string::npos;
+    const bool is_path = rule.file.contains('/');
     const bool path_matches =
         sim::glob_matches(rule.file, is_path ? path : name) ||
         (!second_path.empty() && sim::glob_matches(rule.file, is_path ? second_path : second_name));

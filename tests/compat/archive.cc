@@ -53,9 +53,8 @@ std::int64_t chosen_retention(const fs::path& file) {
   const std::string text = content.str();
   const std::int64_t stored =
       std::stoll(text.substr(text.find('=', text.find("\nretention.ms=")) + 1));
-  const bool has_origin = text.find("preallocate=hash=") != std::string::npos;
-  const bool is_named =
-      has_origin ? text.find("=named:retention.ms=") != std::string::npos : stored != 604'800'000;
+  const bool has_origin = text.contains("preallocate=hash=");
+  const bool is_named = has_origin ? text.contains("=named:retention.ms=") : stored != 604'800'000;
   return is_named ? stored : -1;
 }
 

@@ -81,8 +81,7 @@ void SimMachine::rename(const std::string& from, const std::string& to) {
 
 std::vector<std::string> SimMachine::paths_with(const std::string& part) const {
   std::vector<std::string> paths = disk_->paths();
-  std::erase_if(paths,
-                [&](const std::string& path) { return path.find(part) == std::string::npos; });
+  std::erase_if(paths, [&](const std::string& path) { return !path.contains(part); });
   return paths;
 }
 

@@ -111,7 +111,7 @@ class PropertiesParser {
   /// Consumes `rest` up to the first unescaped character of `stops`.
   Result<std::string> unescape_until(std::string_view stops, std::string_view& rest) {
     std::string out;
-    while (!rest.empty() && stops.find(rest.front()) == std::string_view::npos) {
+    while (!rest.empty() && !stops.contains(rest.front())) {
       if (rest.starts_with("\\u")) {
         ONCELOG_TRY(take_unicode_escape(rest, out));
       } else if (rest.front() == '\\' && rest.size() > 1) {
@@ -128,7 +128,7 @@ class PropertiesParser {
   char unescape(char letter) {
     if (const std::size_t at = std::string_view("tnrf").find(letter); at != std::string_view::npos)
       return std::string_view("\t\n\r\f")[at];
-    if (std::string_view("\\=:#!\"' \t\f").find(letter) == std::string_view::npos)
+    if (!std::string_view("\\=:#!\"' \t\f").contains(letter))
       warn(entry_line_, R"(a single backslash is dropped; write \\ to keep it)");
     return letter;
   }
@@ -200,8 +200,7 @@ std::int64_t integer_of(const Properties& properties, const std::string& name,
 
 bool has_cleanup_policy(const Properties& config, std::string_view policy) {
   const auto found = config.find("cleanup.policy");
-  return found == config.end() ? policy == "delete"
-                               : found->second.find(policy) != std::string::npos;
+  return found == config.end() ? policy == "delete" : found->second.contains(policy);
 }
 
 }  // namespace oncelog::tools

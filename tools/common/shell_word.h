@@ -11,8 +11,7 @@ namespace oncelog::tools {
 /// Quotes a word for the shell if it needs that.
 inline std::string shell_word(const std::string& word) {
   const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("/._-,:+=@").find(static_cast<char>(c)) != std::string_view::npos;
+    return std::isalnum(c) != 0 || std::string_view("/._-,:+=@").contains(static_cast<char>(c));
   };
   if (std::ranges::all_of(word, is_plain)) return word;
   std::string quoted = "'";

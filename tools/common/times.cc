@@ -29,7 +29,7 @@ struct TimeCursor {
   bool valid = true;
 
   bool take_any(std::string_view characters) {
-    if (rest.empty() || characters.find(rest.front()) == std::string_view::npos) return false;
+    if (rest.empty() || !characters.contains(rest.front())) return false;
     rest.remove_prefix(1);
     return true;
   }

@@ -100,7 +100,7 @@ oncelog_error* oncelog_offsets_delete_consumed(oncelog_offsets* offsets, const c
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(offsets);
     ONCELOG_REQUIRE(topic);
-    ONCELOG_TRY(check_array("groups", groups, count));
+    ONCELOG_TRY(check_array("groups", static_cast<const void*>(groups), count));
     std::vector<std::string> names;
     for (const char* const group : std::span(groups, count)) {
       ONCELOG_REQUIRE(group);

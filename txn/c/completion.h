@@ -70,7 +70,7 @@ struct RoutedCallback {
   template <class Outcome>
   operator std::function<void(Outcome)>() const {  // NOLINT(google-explicit-constructor)
     if (!queue) return function;
-    return on_queue<Outcome>(*queue, [*this](Outcome outcome) { function(std::move(outcome)); });
+    return on_queue<Outcome>(*queue, [*this](Outcome&& outcome) { function(std::move(outcome)); });
   }
 };
 
@@ -88,7 +88,8 @@ auto route_callback([[maybe_unused]] const Handle& handle, Function function) {
 /// copied for the duration of `start`, because `done` may free it on another thread meanwhile.
 template <class Handle, class... Value, class Start, class Convert = std::nullptr_t>
 Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error*, Value...),
-                   void* context, const Start& start, [[maybe_unused]] Convert convert = nullptr) {
+                   void* context, const Start& start,
+                   [[maybe_unused]] const Convert& convert = nullptr) {
   ONCELOG_REQUIRE(done);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the copy keeps the store alive.
   [[maybe_unused]] const Handle held = handle;
@@ -97,7 +98,6 @@ Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error
     start(route_callback(held, [=](const auto& result) {
       if (!result.ok()) {
         completion->fail(result.error());
-        // NOLINTNEXTLINE(bugprone-branch-clone): clang-tidy 14 compares the discarded branches.
       } else if constexpr (sizeof...(Value) == 0) {
         completion->succeed();
       } else if constexpr (std::is_null_pointer_v<Convert>) {

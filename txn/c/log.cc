@@ -204,7 +204,7 @@ oncelog_error* oncelog_coordinator_produce_all_async(oncelog_coordinator* coordi
     ONCELOG_TRY_ASSIGN(ImportedBatches request, import_batches(coordinator, batches, count));
     ONCELOG_TRY_ASSIGN(const ProduceOptions checked, import_produce_options(options));
     ONCELOG_REQUIRE(visit);
-    return start_async(coordinator->without_queue(), done, context, [&](auto finish) {
+    return start_async(coordinator->without_queue(), done, context, [&](const auto& finish) {
       const auto report = [visit, context, finish](const ProduceResults& results) {
         visit_produced(results, visit, context);
         finish(Status());

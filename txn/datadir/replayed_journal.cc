@@ -26,7 +26,7 @@ Error restore_failure(Error cause) {
 
 Error with_next_step(Error cause) {
   const bool is_corrupt = cause.code == ErrorCode::kDamaged || is_unreadable_block(cause);
-  if (is_corrupt && cause.path.find(kJournalFile) != std::string::npos) {
+  if (is_corrupt && cause.path.contains(kJournalFile)) {
     cause.message +=
         "; to give up the records that only this journal has, move it out of the data directory";
   }

@@ -131,7 +131,7 @@ std::function<void(Outcome)> reply_of(const LogCore& log, std::function<void(Out
 /// Runs `start(log, reply)` on the log's shard. `reply` queues the callback `done`.
 template <class Outcome, class Start>
 void post_call(const std::shared_ptr<LogCore>& log, std::function<void(Outcome)> done,
-               Start start) {
+               const Start& start) {
   log->route().post([log, start, reply = reply_of(*log, std::move(done))] { start(*log, reply); });
 }
 

@@ -73,6 +73,7 @@ class StoreBackup {
       ONCELOG_TRY(copied);
     }
     std::vector<MissingPartition> missing;
+    missing.reserve(store_.lost_logs.size());
     for (const TopicPartition& name : store_.lost_logs)
       missing.push_back({name, {}});
     ONCELOG_TRY(destination.finish(missing));

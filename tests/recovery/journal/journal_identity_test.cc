@@ -61,13 +61,12 @@ class JournalIdentity : public ::testing::Test {
 
   Bytes saved() const {
     for (const std::string& path : disk_->paths()) {
-      if (path.find("/oncelog-damaged-") != std::string::npos)
-        return disk_->read_file(path).value();
+      if (path.contains("/oncelog-damaged-")) return disk_->read_file(path).value();
     }
     return {};
   }
 
-  bool notes(const std::string& text) const { return result_.note.find(text) != std::string::npos; }
+  bool notes(const std::string& text) const { return result_.note.contains(text); }
 
   std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
   Bytes synced_;

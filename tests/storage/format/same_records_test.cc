@@ -39,9 +39,9 @@ class SameRecords : public ::testing::Test {
                              RecordBatchView::parse(other.bytes()).value(), limits);
   }
   /// Also expects the same result with the arguments exchanged.
-  static bool are_same(const Buffer& one, const Buffer& other) {
-    const bool same = compare(one, other).value();
-    EXPECT_EQ(compare(other, one).value(), same);
+  static bool are_same(const Buffer& left, const Buffer& right) {
+    const bool same = compare(left, right).value();
+    EXPECT_EQ(compare(right, left).value(), same);
     return same;
   }
   /// Applies each change to each of the records in turn.

@@ -75,7 +75,7 @@ class RootLinks : public ::testing::TestWithParam<bool> {
     if (status.ok()) return ::testing::AssertionFailure() << "the call succeeded";
     const Error& error = status.error();
     if (error.code == ErrorCode::kIo && error.sys_errno == EACCES &&
-        error.message.find("symbolic link " + at(link) + ",") != std::string::npos)
+        error.message.contains("symbolic link " + at(link) + ","))
       return ::testing::AssertionSuccess();
     return ::testing::AssertionFailure() << to_string(error);
   }

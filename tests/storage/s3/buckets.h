@@ -91,8 +91,7 @@ template <class Outcome>
                                         const std::string& words) {
   if (outcome.ok()) return ::testing::AssertionFailure() << "expected an error with: " << words;
   const std::string message = to_string(outcome.error());
-  if (outcome.error().code == code && message.find(words) != std::string::npos &&
-      message.find("hidden") == std::string::npos)
+  if (outcome.error().code == code && message.contains(words) && !message.contains("hidden"))
     return ::testing::AssertionSuccess();
   return ::testing::AssertionFailure() << to_string(outcome.error().code) << ": " << message;
 }

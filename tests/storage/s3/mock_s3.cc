@@ -54,7 +54,7 @@ void send_text(int socket, const std::string& text) {
 
 std::optional<MockRequest> receive_request(int socket) {
   std::string input;
-  while (input.find("\r\n\r\n") == std::string::npos) {
+  while (!input.contains("\r\n\r\n")) {
     if (!receive_more(socket, input)) return std::nullopt;
   }
   MockRequest request;

@@ -290,7 +290,7 @@ TEST_F(S3Requests, FindAllLogsOnAServerThatListsByDirectory) {
   };
   mock_.on_request([log](MockRequest& request) -> Reply {
     if (request.query.empty()) return std::nullopt;
-    const bool is_first = request.query.find("start-after=p%2Ft-1-0%2F") == std::string::npos;
+    const bool is_first = !request.query.contains("start-after=p%2Ft-1-0%2F");
     return MockResponse{
         200, is_first ? page_of(log("t-1") + log("t-1-0"), "true") : page_of(log("t-1-0-0"))};
   });

@@ -95,8 +95,8 @@ TEST_F(BenchOnBroker, FillsItsOwnTopicForAFetchRun) {
              port_, static_cast<double>(ms) / 1000));
     EXPECT_EQ(run.exit_code, 0) << run.errors;
     if (HasFailure()) return true;
-    return parse_json(run.out).value()["options"]["read"].as_string().find(", 100") !=
-           std::string::npos;  // two batches in every response
+    return parse_json(run.out).value()["options"]["read"].as_string().contains(
+        ", 100");  // two batches in every response
   }));
   EXPECT_TRUE(partitions().empty());
 }

@@ -35,7 +35,7 @@ class BenchEndToEnd : public ::testing::Test {
       EXPECT_EQ(run.errors, "");
       if (HasFailure()) return true;
       summary = parse_json(run.out).value();
-      return to_text(summary).find("\"samples\":0") == std::string::npos;
+      return !to_text(summary).contains("\"samples\":0");
     }));
     return summary;
   }

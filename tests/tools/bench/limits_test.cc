@@ -32,7 +32,7 @@ LabelledReport run_with_rounds(const std::vector<std::int64_t>& latencies_us,
 /// "ok" or "failed", followed by the warnings; or the error.
 std::string limit_verdict(const std::string& given, const std::vector<LabelledReport>& runs) {
   const Result<Limit> limit =
-      given.find('=') == std::string::npos ? parse_rate_limit(given) : parse_latency_limit(given);
+      given.contains('=') ? parse_latency_limit(given) : parse_rate_limit(given);
   if (!limit.ok()) return limit.error().message;
   const Result<LimitResults> results = check_limits({*limit}, runs);
   if (!results.ok()) return results.error().message;
@@ -43,7 +43,7 @@ std::string limit_verdict(const std::string& given, const std::vector<LabelledRe
 }
 
 bool mentions(const std::string& verdict, const std::string& part) {
-  return verdict.find(part) != std::string::npos;
+  return verdict.contains(part);
 }
 
 TEST(BenchLimits, RejectMalformedLimits) {

@@ -143,9 +143,8 @@ class TieredBroker : public ::testing::Test {
   }
   Log& log() { return *sim_.broker().topics().find("t", 0)->log; }
   bool has_path(const std::string& part) const {
-    return std::ranges::any_of(disk_->paths(), [&](const std::string& path) {
-      return path.find(part) != std::string::npos;
-    });
+    return std::ranges::any_of(disk_->paths(),
+                               [&](const std::string& path) { return path.contains(part); });
   }
   bool is_cleaned_up() const {
     return keys_of_logs(*bucket_).empty() && !has_path("remote-deletion");
@@ -391,8 +390,7 @@ TEST_F(TieredBroker, DeletesOnlyThePredecessorOfARecreatedTopic) {
   fill();
   const std::string old_id = log().topic_id();
   bucket_->on_request([&](const BucketRequest& request) {
-    return request.key.find(old_id) == std::string::npos ? BucketFault::kNone
-                                                         : BucketFault::kOutage;
+    return request.key.contains(old_id) ? BucketFault::kOutage : BucketFault::kNone;
   });
   remove();
   fill();

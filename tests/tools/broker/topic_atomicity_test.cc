@@ -33,9 +33,8 @@ std::string served_state(SimBroker& sim) {
 }
 
 bool has_deletion_marker(const SimDisk& disk) {
-  return std::ranges::any_of(disk.paths(), [](const std::string& path) {
-    return path.find("oncelog.deleted.") != std::string::npos;
-  });
+  return std::ranges::any_of(
+      disk.paths(), [](const std::string& path) { return path.contains("oncelog.deleted."); });
 }
 
 /// Also checks that nothing is stored apart from the served topics.

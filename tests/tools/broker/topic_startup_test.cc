@@ -187,7 +187,7 @@ TEST(KafkasDirectory, LogsOnceWhyATopicIsNotCreatedAutomatically) {
   }
 
   const auto names_remedy = [](const std::string& line) {
-    return line.find("oncelog migrate") != std::string::npos;
+    return line.contains("oncelog migrate");
   };
   EXPECT_EQ(std::ranges::count_if(lines, names_remedy), 1);
 }

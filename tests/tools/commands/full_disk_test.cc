@@ -29,8 +29,7 @@ class CommandOnFullDisk : public ::testing::Test {
     const ProgramRun done = run_between("true", arguments, "true");
     EXPECT_EQ(done.exit_code, 2) << done.errors;
     // The first failed write has the system's message, and later appends have the library's.
-    EXPECT_TRUE(done.errors.find("No space left") != std::string::npos ||
-                done.errors.find("the disk is full") != std::string::npos)
+    EXPECT_TRUE(done.errors.contains("No space left") || done.errors.contains("the disk is full"))
         << done.errors;
   }
 

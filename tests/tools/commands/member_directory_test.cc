@@ -38,7 +38,7 @@ class MemberDirectory : public ::testing::Test {
   }
   bool claims_clean_stop() const {
     const auto marker = read_text_file(at("member/.kafka_cleanshutdown"));
-    return marker.ok() && marker->find("77") != std::string::npos;
+    return marker.ok() && marker->contains("77");
   }
   void corrupt_last_batch() const {
     std::fstream segment(at("member/t-0/00000000000000000000.log"));

@@ -50,7 +50,7 @@ class MigrationCompleteness : public SourceFixture {
     return text("migrate {} --to-files @out --dry-run --json", directories);
   }
   bool is_complete(const std::string& arguments) const {
-    return run(dry_run(arguments)).out.find(R"("complete":true)") != std::string::npos;
+    return run(dry_run(arguments)).out.contains(R"("complete":true)");
   }
   void expect_partial(const std::string& directories, const char* cause) const {
     expect_failure(dry_run(directories), 2, cause);

@@ -43,7 +43,7 @@ class CarriedRetention : public SourceFixture {
       config[name] = value.as_string();
     return config;
   }
-  bool has_note(const char* part) const { return notes_.find(part) != std::string::npos; }
+  bool has_note(const char* part) const { return notes_.contains(part); }
 
   const Properties unlimited_{
       {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};

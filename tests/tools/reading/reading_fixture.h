@@ -81,7 +81,7 @@ class ReadingTest : public ::testing::Test {
     return parsed.ok() ? *parsed : Json();
   }
   static ::testing::AssertionResult has(const std::string& all, std::string_view part) {
-    return ::testing::AssertionResult(all.find(part) != std::string::npos) << all;
+    return ::testing::AssertionResult(all.contains(part)) << all;
   }
 
  private:

@@ -164,7 +164,7 @@ class TieredNode : public ::testing::Test {
   }
   ProgramRun execute(std::string arguments, int exit_code) const {
     if (arguments.starts_with("remote ") && !arguments.starts_with("remote unbar") &&
-        arguments.find("--url") == std::string::npos)
+        !arguments.contains("--url"))
       arguments += " --url file://" + root_.path("bucket");
     ProgramRun result = run_program(arguments);
     EXPECT_EQ(result.exit_code, exit_code) << arguments << '\n' << result.out << result.errors;

@@ -172,7 +172,7 @@ Names functions_in(std::istream& header) {
   int parentheses = 0;
   for (const char character : code) {
     parentheses += static_cast<int>(character == '(') - static_cast<int>(character == ')');
-    if (parentheses > 0 || std::string_view(";{}").find(character) == std::string_view::npos) {
+    if (parentheses > 0 || !std::string_view(";{}").contains(character)) {
       declaration += character;
       continue;
     }

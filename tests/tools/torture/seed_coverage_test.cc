@@ -38,7 +38,7 @@ TEST(SeedCoverage, LetsTieringBeTurnedOffAfterAFailedAttemptAndMoreUploads) {
   RunOptions options;
   options.seed = 1177693288;
   options.trace = [&](const std::string& lines) {
-    if (lines.find("set_options, untiered: /") != std::string::npos) has_failed_attempt = true;
+    if (lines.contains("set_options, untiered: /")) has_failed_attempt = true;
   };
 
   EXPECT_EQ(run_seed(options).tally.violations, 0U);

@@ -18,7 +18,7 @@
 namespace oncelog::tools {
 
 inline ::testing::AssertionResult mentions(const std::string& output, const std::string& part) {
-  if (output.find(part) != std::string::npos) return ::testing::AssertionSuccess();
+  if (output.contains(part)) return ::testing::AssertionSuccess();
   return ::testing::AssertionFailure() << '"' << part << "\" is not in:\n" << output;
 }
 

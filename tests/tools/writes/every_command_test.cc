@@ -62,8 +62,7 @@ class EveryWritingCommand : public BrokerDirectory,
       std::set<std::string> lines;
       std::istringstream stream(state);
       for (std::string line; std::getline(stream, line);) {
-        if (line.find(' ') != std::string::npos &&
-            !line.starts_with(text("{} 0 ", GetParam().topic)))
+        if (line.contains(' ') && !line.starts_with(text("{} 0 ", GetParam().topic)))
           lines.insert(line);
       }
       state.clear();

@@ -82,7 +82,7 @@ class DuplicateRecords : public ::testing::TestWithParam<CommitStrategy> {
     const Offset end = log_->offsets().log_end;
     const Result<AppendResult> result = log_->append(std::move(bytes));
     EXPECT_EQ(log_->offsets().log_end, end);
-    if (!result.ok() && result.error().message.find("take a new epoch") == std::string::npos)
+    if (!result.ok() && !result.error().message.contains("take a new epoch"))
       return ::testing::AssertionFailure() << to_string(result.error());
     return fails_with(ErrorCode::kOutOfOrderSequence, result);
   }

@@ -38,7 +38,7 @@ TEST_F(CApi, AForkedChildCannotUseInheritedHandles) {
   EXPECT_TRUE(holds_in_child([&] {
     return append(batch_of({"a"})) == ONCELOG_ERR_INVALID_ARGUMENT &&
            code_of(oncelog_producer_begin(producer_)) == ONCELOG_ERR_INVALID_ARGUMENT &&
-           message_of(oncelog_store_close(store_)).find("fork") != std::string::npos;
+           message_of(oncelog_store_close(store_)).contains("fork");
   }));
 
   EXPECT_EQ(read(), Values{});

@@ -174,16 +174,14 @@ class CParity : public ::testing::Test {
   }
 
   bool has_function(const std::string& name) const {
-    return has_word(c_headers_, "oncelog::" + name) &&
-           c_sources_.find(last_word(name) + "(") != std::string::npos;
+    return has_word(c_headers_, "oncelog::" + name) && c_sources_.contains(last_word(name) + "(");
   }
 
   /// Whether the sources set the option as `options.name` or in a designated initialiser.
   bool has_option(const std::string& name) const {
     const std::string field = "." + last_word(name);
-    return has_word(c_sources_, "options" + field) ||
-           c_sources_.find(field + " =") != std::string::npos ||
-           c_sources_.find(field + ",") != std::string::npos;
+    return has_word(c_sources_, "options" + field) || c_sources_.contains(field + " =") ||
+           c_sources_.contains(field + ",");
   }
 
   /// Whether a declaration that cites the function, or the next one, is an `_async` one.

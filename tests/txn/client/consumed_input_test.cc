@@ -72,7 +72,7 @@ TEST_F(DeleteConsumed, DeletesBelowAStoredStartOnlyUpToACommittedRecord) {
 TEST_F(DeleteConsumed, WarnsOnceOfAGroupWithoutAnOffsetWhenADeletionIsDue) {
   const auto warnings = std::make_shared<int>(0);
   machine_.options().listener = [warnings](const StoreEvent& event) {
-    if (event.message.find("the group \"typo\"") != std::string::npos) ++*warnings;
+    if (event.message.contains("the group \"typo\"")) ++*warnings;
   };
   ASSERT_OK(reopen());
   const auto warnings_after_call = [&] {

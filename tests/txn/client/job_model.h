@@ -87,7 +87,8 @@ using Counts = std::map<std::string, std::string>;
 
 inline void count_input(Counts& counts, std::size_t partition) {
   const std::string key = std::to_string(partition);
-  if ((counts[key] += 'x').size() == 3) counts.erase(key);
+  counts[key] += 'x';
+  if (counts[key].size() == 3) counts.erase(key);
 }
 
 struct Model {

@@ -20,8 +20,8 @@ class JobWarnings : public BackendFixture {
   }
   std::ptrdiff_t count(const char* part) const {
     backend_.store->poll(0);
-    return std::ranges::count_if(
-        *seen_, [part](const std::string& text) { return text.find(part) != std::string::npos; });
+    return std::ranges::count_if(*seen_,
+                                 [part](const std::string& text) { return text.contains(part); });
   }
 
   const std::shared_ptr<std::vector<std::string>> seen_ =

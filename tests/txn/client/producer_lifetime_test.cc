@@ -25,7 +25,7 @@ class ProducerLifetime : public BackendFixture {
   }
   bool has_warned(const std::string& text) const {
     backend_.store->poll();
-    return warnings_->find(text) != std::string::npos;
+    return warnings_->contains(text);
   }
 
   const std::shared_ptr<std::string> warnings_ = std::make_shared<std::string>();

@@ -59,8 +59,8 @@ class TableFixture : public BackendFixture {
   /// The warnings and reports of corruption that contain `part`.
   std::ptrdiff_t problems(const std::string& part = "") const {
     backend_.store->poll(0);
-    return std::ranges::count_if(
-        *problems_, [&](const std::string& text) { return text.find(part) != std::string::npos; });
+    return std::ranges::count_if(*problems_,
+                                 [&](const std::string& text) { return text.contains(part); });
   }
   FileSystem& files() { return machine_.io().files(); }
 

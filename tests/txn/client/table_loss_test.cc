@@ -241,7 +241,7 @@ TEST_F(TableLoss, OfATruncationIsNeverHiddenByACrash) {
     const auto producer = Producer::open(backend, {.transactional_id = "p"});
     const auto table = producer.ok() ? oncelog::Table::open(**producer, "state") : producer.error();
     EXPECT_TRUE(table.ok() ? (*table)->get("14").value().has_value()
-                           : table.error().message.find("--accept-loss") != std::string::npos);
+                           : table.error().message.contains("--accept-loss"));
   });
 }
 

@@ -39,7 +39,7 @@ std::int64_t sidecar_bytes_of_pass(int segments) {
     add_group(*log, i, false);
   std::int64_t bytes = 0;
   store.io().on_operation([&](const SimOperation& operation) {
-    const bool is_sidecar = operation.path.find("sidecar") != std::string::npos;
+    const bool is_sidecar = operation.path.contains("sidecar");
     if (is_sidecar && operation.kind == SimOperationKind::kWrite) bytes += operation.bytes;
   });
   EXPECT_EQ(must_compact(*log).segments_written, static_cast<std::size_t>(segments) - 1);

@@ -32,12 +32,6 @@ void free_counted(void* block) {
 
 }  // namespace
 
-#ifndef __cpp_sized_deallocation  // clang before 19 declares these only with a flag
-void operator delete(void* block, std::size_t bytes) noexcept;
-void operator delete[](void* block, std::size_t bytes) noexcept;
-void operator delete(void* block, std::size_t bytes, std::align_val_t alignment) noexcept;
-#endif
-
 // A sanitizer replaces every form, so those that would forward to another are defined too.
 void* operator new(std::size_t bytes) {
   return allocate_counted(bytes);

@@ -38,7 +38,7 @@ class ReplayContent : public ::testing::Test {
   }
   bool has_loss() {
     return std::ranges::any_of(machine_.disk().paths(), [](const std::string& path) {
-      return path.find("oncelog-lost-") != std::string::npos;
+      return path.contains("oncelog-lost-");
     });
   }
 

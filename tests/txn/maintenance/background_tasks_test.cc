@@ -54,7 +54,7 @@ class BackgroundWork : public ::testing::Test {
   }
   std::int64_t events(Kind kind, const std::string& text = "") const {
     return std::ranges::count_if(machine_.events(), [&](const StoreEvent& event) {
-      return event.kind == kind && event.message.find(text) != std::string::npos;
+      return event.kind == kind && event.message.contains(text);
     });
   }
   /// The metric of the log t-0.

@@ -19,7 +19,7 @@ namespace {
 std::set<Offset> stray_offsets(SimMachine& machine) {
   std::set<Offset> offsets;
   for (const std::string& path : machine.disk().paths()) {
-    if (path.find("-stray/0") == std::string::npos) continue;
+    if (!path.contains("-stray/0")) continue;
     const auto bytes = machine.disk().read_file(path).value();
     std::span<const std::byte> rest = bytes;
     for (auto batch = RecordBatchView::parse(rest); batch.ok() && batch->crc_matches();

@@ -46,9 +46,8 @@ struct ShardedMachine {
   }
   std::vector<std::string> journals() const {
     std::vector<std::string> paths = disk->paths();
-    std::erase_if(paths, [](const std::string& path) {
-      return path.find("/oncelog.journal") == std::string::npos;
-    });
+    std::erase_if(paths,
+                  [](const std::string& path) { return !path.contains("/oncelog.journal"); });
     return paths;
   }
   Shard* shard_of(int partition) const {

@@ -78,9 +78,7 @@ class BatchCrash : public FaultyStore {
   static Files log_files(const SimDisk& disk) {
     Files files;
     for (const std::string& path : disk.paths()) {
-      if (!path.starts_with("one/t-") || path.ends_with('/') ||
-          path.find(".tmp.") != std::string::npos)
-        continue;
+      if (!path.starts_with("one/t-") || path.ends_with('/') || path.contains(".tmp.")) continue;
       files[path] = disk.read_file(path).value();
     }
     return files;

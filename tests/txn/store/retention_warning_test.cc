@@ -67,7 +67,7 @@ TEST_F(RetentionWarning, IsPrintedOnceBySetOptions) {
 TEST_F(RetentionWarning, GoesOnlyToAListenerIfThereIsOne) {
   int warnings = 0;
   options_.listener = [&warnings](const StoreEvent& event) {
-    if (event.message.find(kReplaced) != std::string::npos) ++warnings;
+    if (event.message.contains(kReplaced)) ++warnings;
   };
 
   EXPECT_EQ(open_with_log_options(), "");

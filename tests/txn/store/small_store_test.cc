@@ -128,7 +128,7 @@ TEST_P(SmallStore, MetricsCanSumOverInternalPartitions) {
 
   const std::string summed = machine_.store().metrics_text({.sum_internal_topics = true}).value();
 
-  const auto has = [&](const char* part) { return summed.find(part) != std::string::npos; };
+  const auto has = [&](const char* part) { return summed.contains(part); };
   EXPECT_TRUE(has("log_segments{topic=\"__consumer_offsets\",partition=\"all\"} 5\n"));
   EXPECT_TRUE(has("log_end_offset{topic=\"orders\",partition=\"0\"} 0\n"));
   EXPECT_FALSE(has("log_end_offset{topic=\"__consumer_offsets\""));

@@ -41,8 +41,7 @@ class StoredSettings : public ::testing::Test {
   std::ptrdiff_t warnings_with(const std::string& part) {
     machine_.run_until_idle();
     return std::ranges::count_if(machine_.events(), [&](const StoreEvent& event) {
-      return event.kind == StoreEvent::Kind::kWarning &&
-             event.message.find(part) != std::string::npos;
+      return event.kind == StoreEvent::Kind::kWarning && event.message.contains(part);
     });
   }
 

@@ -72,7 +72,7 @@ Result<std::unique_ptr<KafkaPeer>> KafkaPeer::start(const std::string& class_pat
   peer->errors_path_ = scratch + "/java.log";
   ONCELOG_TRY(peer->spawn(class_path, source));
   ONCELOG_TRY_ASSIGN(const Json greeting,
-                     peer->read_response("--kafka-classpath needs JDK 17 or later, and the jars of "
+                     peer->read_response("--kafka-classpath needs JDK 25 or later, and the jars of "
                                          "kafka-storage 4.4 and its dependencies"));
   peer->version_ = greeting["version"].as_string();
   return peer;

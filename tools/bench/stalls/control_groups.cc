@@ -97,8 +97,7 @@ std::vector<std::string> group_directories(const std::string& root, std::string_
   for (std::string id, controllers, path; std::getline(groups, id, ':') &&
                                           std::getline(groups, controllers, ':') &&
                                           std::getline(groups, path);) {
-    if (!controllers.empty() &&
-        text(",{},", controllers).find(text(",{},", controller)) == std::string::npos)
+    if (!controllers.empty() && !text(",{},", controllers).contains(text(",{},", controller)))
       continue;
     const std::string mount = text("{}/sys/fs/cgroup/{}", root, controllers);
     for (; path.size() > 1 && path.front() == '/'; path.erase(path.rfind('/')))

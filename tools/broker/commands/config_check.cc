@@ -28,8 +28,7 @@ constexpr auto kCheckTitles =
 
 CheckSection section_of(std::string_view event, const std::string& name) {
   const auto mentions = [&](std::initializer_list<std::string_view> words) {
-    return std::ranges::any_of(
-        words, [&](std::string_view word) { return name.find(word) != std::string::npos; });
+    return std::ranges::any_of(words, [&](std::string_view word) { return name.contains(word); });
   };
   if (event != "setting_ignored") return event == "config_syntax" ? kOtherSettings : kVitalSettings;
   if (mentions({"jmx", "heap", "jvm", ".opts", "log4j"}) ||
@@ -88,7 +87,7 @@ std::string_view retention_unit_for(std::string_view word) {
        {"hours", " hours hour h hr hrs d day days week weeks month months year years time period "},
        {"bytes", " bytes byte b kb mb gb tb kib mib gib tib size "}});
   for (const auto& [unit, words] : kWordsOfUnits) {
-    if (words.find(' ' + std::string(word) + ' ') != std::string_view::npos) return unit;
+    if (words.contains(' ' + std::string(word) + ' ')) return unit;
   }
   return {};
 }
@@ -131,9 +130,7 @@ bool is_meant_as_cleanup_policy(std::string_view name) {
 /// No list of units is complete, so any name below `log.retention.` counts as a limit, unless it is
 /// about the check interval or is a switch.
 std::string_view setting_for_unknown_limit(std::string_view name) {
-  const auto mentions = [name](std::string_view word) {
-    return name.find(word) != std::string_view::npos;
-  };
+  const auto mentions = [name](std::string_view word) { return name.contains(word); };
   if (!name.starts_with("log.retention.") || mentions("check") || mentions("interval") ||
       mentions("enable"))
     return {};

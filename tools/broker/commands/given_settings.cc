@@ -55,10 +55,10 @@ std::string describe_unsupported_entry(const std::string& name, const std::strin
 bool holds_secret(const std::string& name, const std::string& value) {
   const std::optional<broker::SecuritySettingName> parsed = broker::parse_security_name(name);
   if (!parsed || parsed->setting->type != broker::ConfigType::kPassword ||
-      name.find("certificate") != std::string::npos) {
+      name.contains("certificate")) {
     return false;
   }
-  if (name.ends_with("jaas.config")) return value.find('=') != std::string::npos;
+  if (name.ends_with("jaas.config")) return value.contains('=');
   return !value.empty() && value != "null" && value != "[hidden]";
 }
 
@@ -229,7 +229,7 @@ Status GivenSettings::apply(broker::BrokerOptions& options) const {
     from_file.insert(name);
   const auto warnings = broker::apply_settings(options, values_, from_file);
   if (!warnings.ok()) return locate(warnings.error());
-  if (!options.cluster && value_of(values_, "process.roles").find(',') != std::string::npos) {
+  if (!options.cluster && value_of(values_, "process.roles").contains(',')) {
     warn("setting_ignored", "process.roles",
          "process.roles includes controller, so this is a single node that joins no cluster; "
          "to join one, set process.roles=broker and run Kafka's controllers separately");

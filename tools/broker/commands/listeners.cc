@@ -98,7 +98,7 @@ std::string setting_behind(const Error& error, const std::string& listener,
         given.find(text("listener.name.{}.{}", broker::lower_cased(listener), setting.name));
     if (found == given.end()) found = given.find(std::string(setting.name));
     if (found == given.end()) continue;
-    if (description.find(setting.name) != std::string::npos) return found->first;
+    if (description.contains(setting.name)) return found->first;
     if (of_file.empty() && !error.path.empty() && found->second == error.path)
       of_file = found->first;
   }

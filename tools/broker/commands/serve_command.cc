@@ -102,7 +102,7 @@ Status check_new_directories(const std::vector<std::string>& paths) {
          part.has_relative_path() && !std::filesystem::exists(part, error);
          part = part.parent_path()) {
       const std::string name = part.filename().string();
-      if (name.find(',') == std::string::npos && name.find("${") == std::string::npos) continue;
+      if (!name.contains(',') && !name.contains("${")) continue;
       return make_error(ErrorCode::kInvalidArgument,
                         "this looks like a list or a variable; give each directory as its own "
                         "argument, or create this one first")

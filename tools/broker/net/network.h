@@ -24,7 +24,7 @@ struct Endpoint {
 
 /// "host:port", with brackets around an IPv6 address.
 inline std::string format_endpoint(const Endpoint& endpoint) {
-  const bool is_ipv6 = endpoint.host.find(':') != std::string::npos;
+  const bool is_ipv6 = endpoint.host.contains(':');
   return (is_ipv6 ? '[' + endpoint.host + ']' : endpoint.host) + ':' +
          std::to_string(endpoint.port);
 }

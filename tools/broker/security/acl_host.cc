@@ -53,12 +53,11 @@ std::string without_leading_zeros(std::string_view host) {
 }  // namespace
 
 HostAddress parse_host_address(std::string_view host) {
-  if (host.find(':') == std::string_view::npos) return parse_ipv4(host);
+  if (!host.contains(':')) return parse_ipv4(host);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   const std::string plain = without_leading_zeros(host.substr(0, host.find('%')));
   HostAddress address{{}, kIpv6Bytes};
-  if (plain.find('\0') != std::string::npos ||
-      ::inet_pton(AF_INET6, plain.c_str(), address.bytes.data()) != 1)
+  if (plain.contains('\0') || ::inet_pton(AF_INET6, plain.c_str(), address.bytes.data()) != 1)
     return {};
   constexpr std::array<std::uint8_t, 12> kMapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
   if (!std::equal(kMapped.begin(), kMapped.end(), address.bytes.begin())) return address;
@@ -91,7 +90,7 @@ std::optional<AddressRange> parse_address_range(std::string_view host) {
   const std::size_t slash = host.find('/');
   if (slash == std::string_view::npos) return std::nullopt;
   const HostAddress network = parse_host_address(host.substr(0, slash));
-  const bool is_ipv6 = host.find(':') != std::string_view::npos;
+  const bool is_ipv6 = host.contains(':');
   if (network.size != (is_ipv6 ? kIpv6Bytes : kIpv4Bytes)) return std::nullopt;
   // Kafka reads an IPv6 prefix length as any Java integer.
   std::string_view length = host.substr(slash + 1);

@@ -47,7 +47,7 @@ bool matches_acl(const AclFilter& filter, const Acl& acl) {
 }
 
 std::string_view host_key(const Acl& acl) {
-  return acl.host.find('/') == std::string::npos ? std::string_view(acl.host) : kRangeKey;
+  return acl.host.contains('/') ? kRangeKey : std::string_view(acl.host);
 }
 
 }  // namespace
@@ -56,8 +56,7 @@ struct AclSet::Client {
   explicit Client(const AclQuery& asked)
       : query(asked),
         address(parse_host_address(asked.host)),
-        host(asked.host.find(':') == std::string_view::npos ? std::string(asked.host)
-                                                            : format_host_address(address)) {}
+        host(asked.host.contains(':') ? format_host_address(address) : std::string(asked.host)) {}
 
   bool is_on(const std::string& acl_host) const {
     if (acl_host == kAclWildcard || acl_host == host) return true;

@@ -251,7 +251,7 @@ std::optional<DynamicSetting> find_dynamic_setting(std::string_view name) {
 }
 
 bool is_read_only_setting(std::string_view name) {
-  return kReadOnlyNames.find(text(" {} ", name)) != std::string_view::npos;
+  return kReadOnlyNames.contains(text(" {} ", name));
 }
 
 }  // namespace oncelog::tools::broker

@@ -52,7 +52,7 @@ bool ends_with_number(const std::string& pair) {
 }
 
 bool is_listener_address(const std::string& listener) {
-  return listener.find("://") != std::string::npos && ends_with_number(listener);
+  return listener.contains("://") && ends_with_number(listener);
 }
 
 bool is_protocol_pair(const std::string& pair) {

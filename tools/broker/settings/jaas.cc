@@ -35,8 +35,7 @@ class JaasParser {
  private:
   static bool is_word_letter(char letter) {
     const auto code = static_cast<unsigned char>(letter);
-    return std::isalnum(code) != 0 || code >= 0x80 ||
-           std::string_view("._-$").find(letter) != std::string_view::npos;
+    return std::isalnum(code) != 0 || code >= 0x80 || std::string_view("._-$").contains(letter);
   }
 
   Error expected(std::string_view what) const {

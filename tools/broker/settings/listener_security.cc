@@ -79,7 +79,7 @@ Result<CertificateStore> read_certificate_store(const ListenerScope& scope, std:
   ONCELOG_TRY_ASSIGN(const Secret certificates,
                      read_secret(scope.settings(), scope.resolve(inline_name)));
   store.certificates = certificates.reveal();
-  if (store.location.find("-----BEGIN") != std::string::npos) {
+  if (store.location.contains("-----BEGIN")) {
     return setting_error(location_name,
                          text("{} must be the path of a file, not PEM text", location_name));
   }

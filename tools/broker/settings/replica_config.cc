@@ -82,7 +82,7 @@ bool ReplicaConfig::allows_unclean_election(const ClusterTopic& topic) const {
 bool ReplicaConfig::may_have_gaps(const ClusterTopic& topic) const {
   const auto policy = defaults_.values.find("cleanup.policy");
   return topic.config.contains("cleanup.policy") ||
-         (policy != defaults_.values.end() && policy->second.find("compact") != std::string::npos);
+         (policy != defaults_.values.end() && policy->second.contains("compact"));
 }
 
 }  // namespace oncelog::tools::broker

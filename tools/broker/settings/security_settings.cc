@@ -34,8 +34,7 @@ Status read_super_users(SettingsReader& settings, AuthorizerOptions& authorizer)
         trim_blanks(std::string_view(list).substr(begin, end - begin));
     begin = end + 1;
     if (principal.empty()) continue;
-    if (principal.find(':') == std::string_view::npos)
-      return invalid_setting_value(kSuperUsers, principal, "User:NAME");
+    if (!principal.contains(':')) return invalid_setting_value(kSuperUsers, principal, "User:NAME");
     if (!principal.starts_with("User:") || principal.rfind("User:") != 0 || principal == "User:*") {
       settings.warn({kSuperUsers, text("\"{}\" in super.users is unlikely to match a client; write "
                                        "User:NAME;User:NAME, without wildcards",
@@ -135,8 +134,7 @@ std::string why_unused(const SecuritySettingName& name, const ListenerLayout& la
   if (base == kSuperUsers || base == kAllowEveryone)
     return text("{} is not set, so every client may do anything", kAuthorizerClass);
   if (base == "advertised.listeners") return "listeners does not apply; use --advertise";
-  if (layout.controller.empty() && (base.find("inter.broker") != std::string_view::npos ||
-                                    base.find("controller") != std::string_view::npos)) {
+  if (layout.controller.empty() && (base.contains("inter.broker") || base.contains("controller"))) {
     return "a single node connects to no other broker or controller";
   }
   if (!name.listener.empty() && !layout.protocols.contains(name.listener))

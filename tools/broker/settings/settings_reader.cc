@@ -28,7 +28,7 @@ std::string printable_setting_name(std::string_view name) {
     if (const std::size_t at = shown.find(last); at != std::string_view::npos)
       shown = shown.substr(0, at + last.size());
   }
-  if (shown.find('.') == std::string_view::npos) return {};
+  if (!shown.contains('.')) return {};
   return text("{}{}", shown, shown.size() < name.size() ? "..." : "");
 }
 

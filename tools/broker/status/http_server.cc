@@ -60,7 +60,7 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
       if (got < 0 && errno == EAGAIN) return;
       if (got <= 0) return close();
       request_.append(part.data(), static_cast<std::size_t>(got));
-      const bool whole = request_.find("\r\n\r\n") != std::string::npos;
+      const bool whole = request_.contains("\r\n\r\n");
       if (!whole && request_.size() < kRequestBytesMax) continue;
       answering_ = true;
       is_head_ = request_.starts_with("HEAD ");

@@ -82,7 +82,7 @@ std::string escape_name_value(std::string_view value) {
       escaped += "\\00";
       continue;
     }
-    if (i < first || i > last || kSpecial.find(value[i]) != std::string_view::npos) escaped += '\\';
+    if (i < first || i > last || kSpecial.contains(value[i])) escaped += '\\';
     escaped += value[i];
   }
   return escaped;

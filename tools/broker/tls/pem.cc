@@ -38,7 +38,7 @@ Result<DerBytes> decode_pem_body(std::string_view body) {
 
 Result<PrivateKey> decode_pem_key(std::string_view label, std::string_view body,
                                   const StorePasswords& passwords) {
-  if (body.find("Proc-Type:") != std::string_view::npos) {
+  if (body.contains("Proc-Type:")) {
     return invalid_tls_setting(
         "the key is encrypted in OpenSSL's traditional format; convert it to PKCS#8 with: openssl "
         "pkcs8 -topk8 -in OLD.key -out NEW.key");
@@ -75,7 +75,7 @@ Status add_pem_block(std::string_view label, std::string_view body, const StoreP
 }  // namespace
 
 bool is_pem(std::string_view bytes) {
-  return bytes.find(kPemBegin) != std::string_view::npos;
+  return bytes.contains(kPemBegin);
 }
 
 Result<StoreContents> decode_pem(std::string_view bytes, const StorePasswords& passwords) {

@@ -29,11 +29,11 @@ Result<CipherLists> cipher_lists_of(const std::vector<std::string>& suites) {
                "TLS_AES_128_GCM_SHA256",
                suite));
     }
-    if (suite.find("_anon_") != std::string::npos || suite.find("_NULL_") != std::string::npos) {
+    if (suite.contains("_anon_") || suite.contains("_NULL_")) {
       return invalid_tls_setting(
           text("ssl.cipher.suites: {} lacks authentication or encryption", suite));
     }
-    std::string& list = suite.find("_WITH_") == std::string::npos ? lists.tls13 : lists.tls12;
+    std::string& list = suite.contains("_WITH_") ? lists.tls12 : lists.tls13;
     list.append(list.empty() ? "" : ":").append(name);
   }
   return lists;

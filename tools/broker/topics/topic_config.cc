@@ -98,7 +98,7 @@ std::string double_text(double number) {
   if (!std::isfinite(number)) return std::string(printed);
   std::string digits(printed.substr(0, printed.find('e')));
   const std::string_view exponent = printed.substr(std::min(printed.size(), digits.size() + 1));
-  if (digits.find('.') == std::string::npos) digits += ".0";
+  if (!digits.contains('.')) digits += ".0";
   return is_plain ? digits : text("{}E{}", digits, parse_decimal<int>(exponent).value_or(0));
 }
 

@@ -33,7 +33,7 @@ bool is_retention_certain(const TopicEntry& entry, const TopicConfig& defaults,
   const auto policy = config.find("cleanup.policy");
   // Kafka may have run with log.cleanup.policy=compact, under which retention settings do nothing.
   if (policy == config.end()) return config.contains("retention.ms") && !was_compacted;
-  return config.contains("retention.ms") || policy->second.find("delete") == std::string::npos;
+  return config.contains("retention.ms") || !policy->second.contains("delete");
 }
 
 /// Disables retention unless it is known. DescribeConfigs shows the overrides, and they can be
@@ -41,7 +41,7 @@ bool is_retention_certain(const TopicEntry& entry, const TopicConfig& defaults,
 void keep_until_configured(const std::string& name, TopicEntry& entry, const TopicConfig& defaults,
                            const std::string& cleaner_checkpoint) {
   if (std::exchange(entry.retention_known, true)) return;
-  const bool was_compacted = cleaner_checkpoint.find(text("\n{} ", name)) != std::string::npos;
+  const bool was_compacted = cleaner_checkpoint.contains(text("\n{} ", name));
   if (is_retention_certain(entry, defaults, was_compacted)) return;
   const TopicConfig& config = entry.config;
   keep_setting(entry, "retention.ms", "-1");

@@ -258,7 +258,7 @@ int run(const AbortArguments& options) {
                                  });
   if (!status.ok()) {
     Error error = status.error();
-    if (error.path.find('/') == std::string::npos) error.path = absolute_path(options.directory);
+    if (!error.path.contains('/')) error.path = absolute_path(options.directory);
     return fail(error);
   }
   print(options, ended);

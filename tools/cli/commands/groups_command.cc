@@ -53,8 +53,8 @@ Result<std::optional<ResetTarget>> reset_target_of(const GroupsArguments& argume
   if (arguments.to_datetime.empty()) return target;
   // As milliseconds, a date like 20240501 or a time in seconds would select the first record.
   constexpr std::size_t kMillisecondDigits = 13;
-  const bool is_other_number = arguments.to_datetime.find('-') == std::string::npos &&
-                               arguments.to_datetime.size() != kMillisecondDigits;
+  const bool is_other_number =
+      !arguments.to_datetime.contains('-') && arguments.to_datetime.size() != kMillisecondDigits;
   const std::optional<TimestampMs> time = parse_time(arguments.to_datetime);
   if (time && !is_other_number) return std::optional(ResetTarget{Kind::kTime, *time});
   return groups_usage_error(

@@ -43,7 +43,7 @@ Result<Properties> read_client_config(const std::string& path) {
     print_error(text("warning: {}: {}", path, warning));
   for (const auto& [name, value] : file->values) {
     // librdkafka would print a lone word as an unknown name, and it may be part of a password.
-    if (!value.empty() || name.find('.') != std::string::npos || name == "debug") continue;
+    if (!value.empty() || name.contains('.') || name == "debug") continue;
     return make_error(ErrorCode::kInvalidArgument,
                       text("line {}: expected NAME=VALUE", file->lines.at(name)))
         .at(path);

@@ -131,7 +131,7 @@ Result<bool> check_produced_topic(const ProduceArguments& options) {
         .at(directory);
   }
   return topic.config.contains("cleanup.policy") &&
-         topic.config.at("cleanup.policy").find("compact") != std::string::npos;
+         topic.config.at("cleanup.policy").contains("compact");
 }
 
 Error missing_key_error(const ProduceArguments& options, std::int64_t line) {

@@ -24,7 +24,7 @@ bool is_valid_utf8(std::string_view bytes) {
 std::string obstacle_to_storing(const std::string& group, const GroupOffsets& offsets,
                                 const ClusterLimits& limits) {
   if (group.empty()) return "brokers and clients do not all accept an empty id";
-  if (group.find('\0') != std::string::npos) return "librdkafka cannot send the NUL byte in its id";
+  if (group.contains('\0')) return "librdkafka cannot send the NUL byte in its id";
   if (!is_valid_utf8(group)) return "its id is not valid UTF-8";
   for (const auto& offset : offsets) {
     const std::string& metadata = offset.second.metadata;

@@ -26,7 +26,7 @@ Json list_files(const Step& step, Disk& disk, const std::string& directory) {
 Result<std::string> path_of(const std::string& directory, std::string_view file) {
   std::string out = directory + "/" + std::string(file);
   if (file.starts_with("../")) out = std::string(file.substr(3));
-  if (file.empty() || out.find("..") != std::string::npos || out.front() == '/')
+  if (file.empty() || out.contains("..") || out.front() == '/')
     return make_error(ErrorCode::kInvalidArgument,
                       "invalid file name \"" + std::string(file) + "\"");
   return out;

@@ -25,7 +25,7 @@ class SimulatedDisk final : public Disk {
     const std::string prefix = full(directory).substr(1) + "/";
     for (const std::string& path : disk_->paths()) {
       const std::string name = path.starts_with(prefix) ? path.substr(prefix.size()) : "";
-      if (name.empty() || name.find('/') != std::string::npos) continue;
+      if (name.empty() || name.contains('/')) continue;
       ONCELOG_TRY_ASSIGN(const auto bytes, disk_->read_file("/" + path));
       out.push_back(Entry{name, static_cast<std::int64_t>(bytes.size())});
     }

@@ -143,7 +143,7 @@ Result<std::vector<Step>> parse_script(std::string_view text) {
     ++line;
     while (!one.empty() && (one.back() == '\r' || one.back() == ' ' || one.back() == '\t'))
       one.remove_suffix(1);
-    if (one.starts_with('#') && one.find('\r') != std::string_view::npos)
+    if (one.starts_with('#') && one.contains('\r'))
       return line_error(line, "carriage return inside a comment; use LF or CRLF line endings");
     if (one.empty() || one.front() == '#') continue;
     ONCELOG_TRY_ASSIGN(Step step, parse_line(line, one));

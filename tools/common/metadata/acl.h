@@ -56,7 +56,6 @@ struct Acl {
   AclOperation operation = AclOperation::kUnknown;
   AclPermission permission = AclPermission::kUnknown;
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted comparison.
   friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 

@@ -96,8 +96,8 @@ std::string keeping_both(const std::string& name, const std::string& one,
   std::string common;
   bool is_narrower = false;
   for (const char* const word : {"compact", "delete"}) {
-    if (one.find(word) == std::string::npos) continue;
-    if (other.find(word) == std::string::npos) {
+    if (!one.contains(word)) continue;
+    if (!other.contains(word)) {
       is_narrower = true;
     } else {
       common = word;
@@ -131,7 +131,7 @@ void complete_cleanup(TopicEntry& entry) {
   const auto has = [&entry](const char* name) { return entry.config.contains(name); };
   if (!has("cleanup.policy") && !has("retention.bytes") && !has("retention.ms")) return;
   if (!has("cleanup.policy")) keep_setting(entry, "cleanup.policy", "delete");
-  if (entry.config.at("cleanup.policy").find("delete") == std::string::npos) return;
+  if (!entry.config.at("cleanup.policy").contains("delete")) return;
   for (const char* const name : {"retention.bytes", "retention.ms"}) {
     if (!has(name)) keep_setting(entry, name, "-1");
   }

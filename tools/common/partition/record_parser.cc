@@ -90,7 +90,7 @@ Result<std::optional<ParsedRecord>> RecordParser::parse(std::string_view line) {
   if (line.ends_with('\r')) line.remove_suffix(1);
   if (format_ == InputFormat::kJson) return parse_json_line(line);
   if (line_ == 1) looks_like_json_records_ = is_consume_record(line);
-  if (line.find('\r') != std::string_view::npos) with_carriage_return_.add(line_);
+  if (line.contains('\r')) with_carriage_return_.add(line_);
   return std::optional(split(line));
 }
 

@@ -128,8 +128,7 @@ std::vector<std::string> steps_for_replica(const PartitionRepair& repair) {
 
 std::string as_shell_argument(const std::string& path) {
   const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           std::string_view("/._-").find(c) != std::string_view::npos;
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("/._-").contains(c);
   };
   if (std::ranges::all_of(path, is_plain)) return path;
   std::string quoted(1, '\'');

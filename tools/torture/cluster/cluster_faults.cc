@@ -398,7 +398,7 @@ void ClusterFaults::review_problems() {
   for (; problems_reviewed_ < problems.size(); ++problems_reviewed_) {
     const SimCluster::Problem& problem = problems[problems_reviewed_];
     const auto mentions = [&problem](const std::string& part) {
-      return !part.empty() && problem.what.find(part) != std::string::npos;
+      return !part.empty() && problem.what.contains(part);
     };
     const bool has_disk_fault =
         has_node(run_.cluster().nodes(), problem.node) &&

@@ -47,7 +47,7 @@ std::optional<Operation> operation_changing(const std::string& path, bool is_rem
   if (is_removed) return std::nullopt;
   if (path.ends_with(".log.cleaned") || path.ends_with(".log.swap")) return Operation::kCompaction;
   if (path.ends_with(".log.deleted")) return Operation::kRetention;
-  if (!path.ends_with(".log") || path.find("-delete/") == std::string::npos) return std::nullopt;
+  if (!path.ends_with(".log") || !path.contains("-delete/")) return std::nullopt;
   return path.starts_with("/backup") ? Operation::kBackup : Operation::kMove;
 }
 

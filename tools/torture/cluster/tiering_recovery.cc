@@ -290,9 +290,7 @@ class TieringRecovery {
 
   void read_event(std::string_view event) {
     constexpr std::string_view kBefore = "before offset ";
-    const auto has = [event](std::string_view part) {
-      return event.find(part) != std::string::npos;
-    };
+    const auto has = [event](std::string_view part) { return event.contains(part); };
     if (!has(name_.topic)) return;
     if (has("the objects are kept")) are_objects_kept_ = true;
     if (has("remote_diverged")) has_diverged_ = true;

@@ -163,7 +163,7 @@ bool Vault::leader_keeps_its_records() {
 std::string Vault::stored_batches() {
   std::string stored;
   const auto has_batches = [this](const std::string& path) {
-    return path.find(to_string(name_)) != std::string::npos && path.ends_with(".log");
+    return path.contains(to_string(name_)) && path.ends_with(".log");
   };
   const auto add = [&stored](const std::vector<std::byte>& bytes) {
     stored.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
@@ -189,7 +189,7 @@ void Vault::verify() {
   }
   const std::string stored = stored_batches();
   for (const auto& record : unserved_) {  // rule B
-    run_.check(Invariant::kDeletedEarly, stored.find(record.second) != std::string::npos, [&] {
+    run_.check(Invariant::kDeletedEarly, stored.contains(record.second), [&] {
       return text("{} of offset {} of {} is in no file", record.second, record.first,
                   to_string(name_));
     });

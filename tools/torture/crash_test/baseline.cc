@@ -53,7 +53,7 @@ std::string baseline_entry(std::string_view line) {
 /// Empty if the line is valid.
 std::string baseline_problem(std::string_view line, const std::string& entry) {
   constexpr std::size_t kBytesShown = 60;
-  if (line.find('\0') != std::string_view::npos) return "has a NUL byte; save the file as UTF-8";
+  if (line.contains('\0')) return "has a NUL byte; save the file as UTF-8";
   if (line.find_first_not_of("\r \t", line.find('\r')) != std::string_view::npos)
     return "has a carriage return; save the file with LF or CRLF line ends";
   const auto begins_entry = [&](std::string_view kind) {

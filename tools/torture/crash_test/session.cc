@@ -176,9 +176,9 @@ Result<Verdict> Session::check_in(const std::string& directory, std::size_t job,
   std::string output = out.tail(OutputFile::kShownBytes);
   // A failed fallocate leaves the space free. After an injected fault, the message may be an old
   // one.
-  const bool lacked_space = std::ranges::count(options_.faults, FaultKind::kSpace) == 0 &&
-                            (output.find("No space left on device") != std::string::npos ||
-                             output.find("no space left on device") != std::string::npos);
+  const bool lacked_space =
+      std::ranges::count(options_.faults, FaultKind::kSpace) == 0 &&
+      (output.contains("No space left on device") || output.contains("no space left on device"));
   if (was_full || lacked_space || is_disk_full(directory))
     return full_disk_error(directory, result_.method);
   if (!exit_code) {

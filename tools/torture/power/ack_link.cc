@@ -86,8 +86,7 @@ bool is_request(Event::Kind kind) {
 
 bool AckLink::is_address(const std::string& where) {
   const std::size_t colon = where.find_last_of(':');
-  return colon != std::string::npos && colon + 1 < where.size() &&
-         where.find('/') == std::string::npos &&
+  return colon != std::string::npos && colon + 1 < where.size() && !where.contains('/') &&
          where.find_first_not_of("0123456789", colon + 1) == std::string::npos;
 }
 

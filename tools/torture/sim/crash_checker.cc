@@ -91,14 +91,11 @@ std::string difference(const SimDisk& before, const SimDisk& after) {
   paths.erase(std::unique(paths.begin(), paths.end()), paths.end());
   for (const std::string& path : paths) {
     // An unfinished replacement or creation leaves temporary files, which nothing reads.
-    if (path.find("/oncelog.tmp.") != std::string::npos ||
-        path.find("-delete/") != std::string::npos)
-      continue;
-    if (path.find(kJournalFile) != std::string::npos ||
-        path.find(kJournalGuard) != std::string::npos)
+    if (path.contains("/oncelog.tmp.") || path.contains("-delete/")) continue;
+    if (path.contains(kJournalFile) || path.contains(kJournalGuard))
       continue;  // each process starts a new journal
     // The reserve holds no data, and startup takes its size from whatever a crash left.
-    if (path.find(kReserveFile) != std::string::npos) continue;
+    if (path.contains(kReserveFile)) continue;
     const auto old = before.read_file(path);
     const auto now = after.read_file(path);
     if (old.ok() == now.ok() && (!old.ok() || *old == *now)) continue;

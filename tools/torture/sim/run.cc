@@ -251,7 +251,7 @@ void Run::check_nothing_is_left() {
     left.push_back({Invariant::kLeak, 0, std::to_string(open) + " files are open after a close"});
   }
   for (const std::string& path : machine_.disk().paths()) {
-    if (path.find("/oncelog.tmp.") == std::string::npos) continue;
+    if (!path.contains("/oncelog.tmp.")) continue;
     left.push_back({Invariant::kLeak, 0, "a close leaves " + path});
   }
   checker_.note(left, "responses of the run");

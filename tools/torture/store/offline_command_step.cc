@@ -69,9 +69,11 @@ class OfflineCommands {
     int watched = 0;
     const auto io = std::make_shared<SimIo>(disk_);
     io->on_operation([&](const SimOperation& operation) {
-      if (watched > 0 && watched-- > 0) states.push_back(disk_->clone());
-      if (changes_disk(operation.kind) && operation.path.find(kJournalGuard) != std::string::npos)
-        watched = 2;
+      if (watched > 0) {
+        --watched;
+        states.push_back(disk_->clone());
+      }
+      if (changes_disk(operation.kind) && operation.path.contains(kJournalGuard)) watched = 2;
     });
     if (const auto store = open_as_tool(io, paths); store.ok()) {
       command(*store);

@@ -242,7 +242,7 @@ class Overlap {
         first_.name == "backup" ? 60 : 2U << random_.below(phase.empty() ? 5 : 3);
     return [phase, left = 1 + random_.below(span)](const SimOperation& operation) mutable {
       const bool counts = operation.path != kQueuedTask || phase == kQueuedTask;
-      if (left > 0 && counts && operation.path.find(phase) != std::string::npos) --left;
+      if (left > 0 && counts && operation.path.contains(phase)) --left;
       return left == 0;
     };
   }
@@ -264,8 +264,7 @@ class Overlap {
 
   /// Whether a scrub, a copy or an upload is running on the caller's thread, outside the store.
   bool allows_blocking_call(const SimOperation& operation) const {
-    const bool is_copying =
-        operation.path.ends_with(".log") && operation.path.find("-delete/") != std::string::npos;
+    const bool is_copying = operation.path.ends_with(".log") && operation.path.contains("-delete/");
     return first_.name != "close" && (is_copying || operation.index == kBetweenTransfers) &&
            node_.handle(log_).wait(0, Isolation::kLogEnd, 0).ok();
   }

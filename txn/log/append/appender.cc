@@ -98,6 +98,7 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-function-size): one reference for each part that it uses.
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
                    LogWriter& writer, SegmentRoller& roller, const LogReader& reader,
                    std::function<void()> on_early_write)

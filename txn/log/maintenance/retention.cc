@@ -103,6 +103,7 @@ Status mark_segments_deleted(FileSystem& files, const std::string& directory,
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-function-size): one reference for each part that it uses.
 Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
                      SidecarBuilder& sidecar, LogWriter& writer, SegmentRoller& roller,
                      FileReaper& reaper, ManifestCopy& copy, CheckpointScheduler& checkpoints)
@@ -232,6 +233,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;
   };
   std::vector<RetentionSegment> all;
+  all.reserve(copy.segments.size() + local.size());
   for (const RemoteSegment& segment : copy.segments)
     all.push_back({segment.end_offset, segment.bytes});
   const std::size_t first_local = segments_.list()->floor(copy.end);

@@ -45,8 +45,7 @@ Error request_failure(const ObjectStore& store, const std::string& key, const Er
     return ownership_wait_error();
   // Without the errno in its field, no caller takes it for a shortage or a fault of a local disk.
   Error described = cause;
-  if (!described.path.empty() && url.find(described.path) != std::string::npos)
-    described.path.clear();
+  if (!described.path.empty() && url.contains(described.path)) described.path.clear();
   return make_error(ErrorCode::kRemoteUnavailable, to_string(described))
       .with_cause_of(cause)
       .at(url);

@@ -169,9 +169,9 @@ Status FileObjectStore::put(const std::string& key, const ObjectSource& source,
   Status stored = replace(key, source, stop);
   // A new object would keep the space, whereas a replacement returns that of the old one. But a
   // node deletes nothing before its first heartbeat, so new objects at the root may take half.
-  const bool may_use_reserve = condition.kind == PutCondition::Kind::kVersion ||
-                               (key.find('/') == std::string::npos &&
-                                reserve_bytes() - source.size >= kReserveStepBytes / 2);
+  const bool may_use_reserve =
+      condition.kind == PutCondition::Kind::kVersion ||
+      (!key.contains('/') && reserve_bytes() - source.size >= kReserveStepBytes / 2);
   if (!stored.ok() && stored.error().code == ErrorCode::kDiskFull && may_use_reserve &&
       files().unlink(reserve_path()).ok()) {
     stored = files().sync_directory(root_);

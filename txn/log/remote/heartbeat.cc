@@ -22,8 +22,7 @@ std::string heartbeat_key(std::string_view member) {
 
 bool is_valid_heartbeat(const RemoteHeartbeat& heartbeat) {
   return heartbeat.interval_ms >= 1 && heartbeat.interval_ms <= RemoteHeartbeat::kIntervalMsMax &&
-         heartbeat.writer.size() <= kHeartbeatWriterBytesMax &&
-         heartbeat.writer.find('\n') == std::string::npos;
+         heartbeat.writer.size() <= kHeartbeatWriterBytesMax && !heartbeat.writer.contains('\n');
 }
 
 StoredHeartbeat decode_heartbeat(const RootObject::Contents& contents) {

@@ -156,7 +156,7 @@ Status check_origin(const SettingsOrigin& origin) {
     for (const auto& [name, value] : *values) {
       if (!is_stored_setting(name))
         return make_error(ErrorCode::kInvalidArgument, "not a stored setting: " + name);
-      if (value.size() <= kNamedValueBytesMax && value.find('\n') == std::string::npos) continue;
+      if (value.size() <= kNamedValueBytesMax && !value.contains('\n')) continue;
       return make_error(ErrorCode::kInvalidArgument,
                         "the value of " + name + " is not one line of at most " +
                             std::to_string(kNamedValueBytesMax) + " bytes");

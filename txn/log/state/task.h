@@ -6,9 +6,6 @@
 // The callbacks that can resume an operation own it. If they are destroyed without a call, so are
 // its coroutines.
 //
-// g++ 12 destroys some temporaries of a co_await expression twice. In such an expression, let
-// lambdas capture only by reference, and create no aggregate. Do not use co_await inside `?:`.
-//
 // THREADS  one at a time. A callback may run on another thread once `completion` has suspended.
 #pragma once
 

@@ -85,7 +85,7 @@ void AuthorizedNode::await_idle_disk() {
 std::vector<std::string> AuthorizedNode::log_lines(const std::string& part) const {
   std::vector<std::string> lines;
   for (const std::string& line : log_) {
-    if (line.find(part) != std::string::npos) lines.push_back(line);
+    if (line.contains(part)) lines.push_back(line);
   }
   return lines;
 }

@@ -11,7 +11,7 @@ namespace oncelog::tools {
 namespace {
 
 bool has_text(const std::string& output, const std::string& part) {
-  return output.find(part) != std::string::npos;
+  return output.contains(part);
 }
 
 TEST(ServeOptions, NameTheCommitStrategyAtStartup) {

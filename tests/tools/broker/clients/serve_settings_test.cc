@@ -102,7 +102,7 @@ TEST_F(ServeSettings, ReportAMissingBucketWithoutRefusingToStart) {
   RunningBroker broker(
       "--override remote.log.storage.system.enable=true --override remote.storage.url=" + url);
   const std::string event = "event=remote_failed about=broker message=\"cannot renew the heartbeat";
-  EXPECT_TRUE(test::eventually([&] { return broker.log().find(event) != std::string::npos; }));
+  EXPECT_TRUE(test::eventually([&] { return broker.log().contains(event); }));
   EXPECT_EQ(broker.stop(), 0);
 }
 

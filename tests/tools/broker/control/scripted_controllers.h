@@ -137,7 +137,7 @@ struct ScriptedControllers : testing::Test {
 };
 
 inline testing::AssertionResult mentions(const Error& error, const std::string& part) {
-  if (error.message.find(part) != std::string::npos) return testing::AssertionSuccess();
+  if (error.message.contains(part)) return testing::AssertionSuccess();
   return testing::AssertionFailure() << error.message;
 }
 

@@ -8,7 +8,7 @@ namespace oncelog::tools::broker::simulation {
 namespace {
 
 bool mentions(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
+  return text.contains(part);
 }
 
 FindCoordinatorResponse::Coordinator find_at(SimCluster& cluster, std::int8_t key_type) {

@@ -19,7 +19,7 @@ class RefusedPeer : public CoordinatedCluster {
     SimClusterOptions options;
     options.adjust = [](BrokerOptions& broker) { broker.security.authorizer = {true, {}, true}; };
     options.trace = [lines](const std::string& line) {
-      if (line.find("cluster_action_denied") != std::string::npos) lines->push_back(line);
+      if (line.contains("cluster_action_denied")) lines->push_back(line);
     };
     return options;
   }

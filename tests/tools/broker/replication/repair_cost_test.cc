@@ -88,8 +88,8 @@ class RepairCost : public ::testing::Test {
                                  [](const std::string& path) { return path.ends_with("-stray/"); });
   }
   std::ptrdiff_t events(const std::string& part) const {
-    return std::ranges::count_if(
-        events_, [&](const std::string& line) { return line.find(part) != std::string::npos; });
+    return std::ranges::count_if(events_,
+                                 [&](const std::string& line) { return line.contains(part); });
   }
   std::int64_t copied_bytes() {
     ClusterMember& member = *cluster_.machine(3).broker()->cluster();

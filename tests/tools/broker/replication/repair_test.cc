@@ -52,9 +52,8 @@ class ReplicaRepair : public Replication {
   }
   std::ptrdiff_t kept_segments(NodeId node) {
     return std::ranges::count_if(
-        cluster_.machine(node).disk().paths(), [](const std::string& path) {
-          return path.find("-stray/") != std::string::npos && path.ends_with(".log");
-        });
+        cluster_.machine(node).disk().paths(),
+        [](const std::string& path) { return path.contains("-stray/") && path.ends_with(".log"); });
   }
   void configure(const std::string& name, const std::string& value) {
     cluster_.controller().configure_topic("t", name, value);
@@ -149,7 +148,7 @@ TEST_F(ReplicaRepair, AShortageThatEndsBetweenTwoTicksOfTheStoreIsReported) {
   const auto events = std::make_shared<Values>();
   cluster_.on_event([events](NodeId, std::string_view line) {
     for (const char* const name : {"event=disk_full", "event=space_returned"}) {
-      if (line.find(name) != std::string_view::npos) events->emplace_back(name);
+      if (line.contains(name)) events->emplace_back(name);
     }
   });
 

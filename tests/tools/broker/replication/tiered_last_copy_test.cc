@@ -29,9 +29,8 @@ class TieredLastCopy : public TieredReplicas {
     bucket_->write(*std::ranges::find_if(keys, is_log), std::nullopt);
   }
   bool has_directory(NodeId node, const std::string& part) {
-    return std::ranges::any_of(cluster_.machine(node).files(), [&](const std::string& path) {
-      return path.find(part) != std::string::npos;
-    });
+    return std::ranges::any_of(cluster_.machine(node).files(),
+                               [&](const std::string& path) { return path.contains(part); });
   }
   /// Broker 3 cannot read its topic id, and so is copied as a whole.
   void damage_follower() {

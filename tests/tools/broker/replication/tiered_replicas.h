@@ -166,7 +166,7 @@ class TieredReplicas : public ::testing::Test {
     return std::ranges::any_of(cluster_.machine(node).files(), [&](const std::string& path) {
       const std::vector<std::byte> bytes = cluster_.machine(node).disk().read_file(path).value();
       const std::string content(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-      return path.find("-stray/") != std::string::npos && content.find(value) != std::string::npos;
+      return path.contains("-stray/") && content.contains(value);
     });
   }
   /// Leaves "tail" and "c" on the untiered replicas, and "b" at the offset of "c" in the bucket,
@@ -186,8 +186,8 @@ class TieredReplicas : public ::testing::Test {
     ASSERT_TRUE(await_untiered());
   }
   bool has_logged(const std::string& part) const {
-    return std::ranges::any_of(
-        lines_, [&](const std::string& line) { return line.find(part) != std::string::npos; });
+    return std::ranges::any_of(lines_,
+                               [&](const std::string& line) { return line.contains(part); });
   }
   std::shared_ptr<Log> log(NodeId node) { return cluster_.log(node, name_); }
   NodeId leader() { return cluster_.controller().leader_of(name_); }
@@ -200,7 +200,7 @@ class TieredReplicas : public ::testing::Test {
       .adjust = [](BrokerOptions& options) { options.retention_interval_ms = 300; },
       .trace =
           [this](const std::string& line) {
-            if (line.find("event=") != std::string::npos) lines_.push_back(line);
+            if (line.contains("event=")) lines_.push_back(line);
           },
       .remote = {.store = bucket_, .interval_ms = 200, .upload_wait_ms_max = -1}}};
 };

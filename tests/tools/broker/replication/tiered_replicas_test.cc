@@ -340,11 +340,10 @@ TEST_F(TieredReplicas, AWaitingLeaderLogsEachNewCause) {
   set_outage(false);
   cluster_.run_for(2'000);
 
-  EXPECT_EQ(std::ranges::count_if(lines_,
-                                  [](const std::string& line) {
-                                    return line.find("leadership_delayed") != std::string::npos;
-                                  }),
-            2);
+  EXPECT_EQ(
+      std::ranges::count_if(
+          lines_, [](const std::string& line) { return line.contains("leadership_delayed"); }),
+      2);
 }
 
 TEST_F(TieredReplicas, OnlyTheDeletionOfTheTopicDeletesItsObjects) {

@@ -37,7 +37,7 @@ TEST_F(SaslSeeds, LogInUnlessTheyAreMeantToFail) {
   ASSERT_GE(all.size(), 20U);
   for (const auto& [name, bytes] : all) {
     EXPECT_EQ(feed(bytes), "") << name;
-    EXPECT_EQ(broker_.has_logged_in(), name.find("refused") == std::string::npos) << name;
+    EXPECT_EQ(broker_.has_logged_in(), !name.contains("refused")) << name;
   }
   const AuthenticationLog::Counts& counts = broker_.sim().broker().authentication_log().counts();
   EXPECT_GE(counts.reauthentications, 3);

@@ -131,7 +131,7 @@ class OutgoingLogin : public ::testing::Test {
 
   std::vector<std::string> lines_;
   const CapturedEventLog captured_{[this](const std::string& line) {
-    if (line.find("event=login_failed") != std::string::npos) lines_.push_back(line);
+    if (line.contains("event=login_failed")) lines_.push_back(line);
   }};
   SimBroker sim_{
       [](BrokerOptions& options) { add_sasl_listener(options).reauthentication_ms = 1000; }};

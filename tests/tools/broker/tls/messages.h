@@ -11,7 +11,7 @@
 namespace oncelog::tools::broker {
 
 inline ::testing::AssertionResult has_text(std::string_view whole, std::string_view part) {
-  if (whole.find(part) != std::string_view::npos) return ::testing::AssertionSuccess();
+  if (whole.contains(part)) return ::testing::AssertionSuccess();
   return ::testing::AssertionFailure() << '"' << whole << "\" lacks \"" << part << '"';
 }
 

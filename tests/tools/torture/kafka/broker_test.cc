@@ -102,7 +102,7 @@ TEST(BrokerCheck, FindsAMissingAbortInATrustedIndex) {
   const std::string said = after_changing(".txnindex", [](auto& bytes) { bytes.clear(); });
 
   EXPECT_NE(said.find(".txnindex lacks the abort"), std::string::npos) << said;
-  EXPECT_EQ(said.find("shows offset") != std::string::npos, kafka::has_loader()) << said;
+  EXPECT_EQ(said.contains("shows offset"), kafka::has_loader()) << said;
 }
 
 TEST(BrokerCheck, FindsAWrongEntryInATrustedIndex) {

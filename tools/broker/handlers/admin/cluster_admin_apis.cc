@@ -21,7 +21,7 @@ namespace {
 /// know. Text under an unknown name is therefore treated as a secret.
 bool may_be_secret(const std::string& name, const std::string& value) {
   for (const char* const part : {"pass", "secret", "jaas", ".key", "certificate"}) {
-    if (name.find(part) != std::string::npos) return true;
+    if (name.contains(part)) return true;
   }
   return !is_broker_setting(name, true) && !parse_integer(value) &&
          !canonical_value(ConfigType::kBoolean, value);

@@ -87,10 +87,10 @@ Refusal check_new_acl(const Acl& acl) {
   if (acl.resource_type == ResourceType::kCluster && acl.resource_name != kClusterResource)
     return invalid(text("The only valid name for the CLUSTER resource is {}", kClusterResource));
   if (acl.resource_name.empty()) return invalid("Invalid empty resource name");
-  if (acl.principal.find(':') == std::string::npos)
+  if (!acl.principal.contains(':'))
     return invalid(text("Could not parse principal from `{}`; expected User:NAME", acl.principal));
   if (acl.host.empty()) return invalid("Host pattern cannot be null or empty");
-  if (acl.host.find('/') != std::string::npos && !parse_address_range(acl.host))
+  if (acl.host.contains('/') && !parse_address_range(acl.host))
     return invalid(text("Invalid CIDR notation '{}'", acl.host));
   return check_codes(acl);
 }

@@ -82,7 +82,7 @@ Deadline deadline_after_first_line(double seconds, const OutputFile& out) {
     if (!has_line && out.size() > searched) {
       const std::string printed = out.read(searched);
       searched += printed.size();
-      has_line = printed.find('\n') != std::string::npos;
+      has_line = printed.contains('\n');
       if (has_line) expired = deadline_after(seconds);
     }
     return expired();

@@ -79,7 +79,7 @@ Result<std::optional<int>> run_traced(const RecordOptions& options, RecorderStat
 void measure_mapped_files(std::map<std::string, OutsideFile>& files) {
   for (auto& [path, file] : files) {
     struct stat status {};
-    const bool is_jvm_statistics = path.find("/hsperfdata_") != std::string::npos;
+    const bool is_jvm_statistics = path.contains("/hsperfdata_");
     if (!file.is_mapped || is_jvm_statistics || ::stat(path.c_str(), &status) != 0) continue;
     const std::int64_t bytes = std::min<std::int64_t>(status.st_size, status.st_blocks * S_BLKSIZE);
     file.bytes_written = std::max(file.bytes_written, static_cast<std::uint64_t>(bytes));

@@ -20,9 +20,7 @@ namespace {
 bool risks_coordinator_state(const Node& node, std::size_t log) {
   if (node.swarm.is_plain(log)) return false;
   const SimDisk& disk = node.machine.disk();
-  const auto is_journal = [](const std::string& path) {
-    return path.find(kJournalFile) != std::string::npos;
-  };
+  const auto is_journal = [](const std::string& path) { return path.contains(kJournalFile); };
   if (std::ranges::none_of(disk.paths(), is_journal)) return false;
   for (const std::string& directory : directories_of(node, log)) {
     const Offset synced_end = durable_recovery_point(disk, directory, node.swarm.name_of(log));

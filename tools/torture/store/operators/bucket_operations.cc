@@ -125,8 +125,7 @@ std::set<Offset> batches_under(const SimDisk& disk, const std::string& part,
   std::set<Offset> offsets;
   for (const std::string& path : disk.paths()) {
     const std::string directory = '/' + path.substr(0, path.rfind('/'));
-    if (!path.ends_with(".log") || !directory.ends_with(ending) ||
-        directory.find(part) == std::string::npos)
+    if (!path.ends_with(".log") || !directory.ends_with(ending) || !directory.contains(part))
       continue;
     const Bytes bytes = disk.read_file(path).value();
     std::span<const std::byte> rest = bytes;
