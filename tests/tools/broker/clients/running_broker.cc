@@ -132,7 +132,9 @@ bool has_kafkajs() {
 }
 
 Output run_kafkajs(const std::string& arguments) {
-  return run_shell("NODE_PATH=" ONCELOG_SOURCE_DIR "/build/kafkajs/node_modules node " +
+  // KafkaJS 2.2 sets a negative timeout, which Node.js reports on standard error.
+  return run_shell("NODE_NO_WARNINGS=1 NODE_PATH=" ONCELOG_SOURCE_DIR
+                   "/build/kafkajs/node_modules node " +
                    std::string(ONCELOG_SOURCE_DIR) +
                    "/tests/tools/broker/clients/kafkajs_client.js " + arguments);
 }
