@@ -17,7 +17,8 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
 }  // namespace
 
 void AckQueue::restart(Offset acked_end) {
-  ONCELOG_ASSERT(duplicates_.empty() && awaiting_write_.empty() && flushes_.empty());
+  ONCELOG_ASSERT(flushes_.empty());
+  ONCELOG_ASSERT(!retries_ || (retries_->duplicates.empty() && retries_->awaiting_write.empty()));
   acked_end_ = acked_end;
 }
 
@@ -42,27 +43,38 @@ Offset AckQueue::due_end(const AppendList& appends, const Watermarks& watermarks
   return end;
 }
 
-void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
-                       const OffsetSnapshot& offsets) {
-  while (appends.next_to_acknowledge() != nullptr &&
-         satisfied(op_of(*appends.next_to_acknowledge()), watermarks))
-    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.local_start);
-  for (auto entry = duplicates_.begin();
-       entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
+AckQueue::Retries& AckQueue::retries() {
+  if (!retries_) retries_ = std::make_unique<Retries>();
+  return *retries_;
+}
+
+void AckQueue::advance_retries(const Watermarks& watermarks, LocalStart start) {
+  auto& [duplicates, awaiting_write] = *retries_;
+  for (auto entry = duplicates.begin();
+       entry != duplicates.end() && entry->first <= watermarks.staged_end();) {
     AppendOp& duplicate = *entry->second;
     if (!satisfied(duplicate, watermarks)) {
       ++entry;
       continue;
     }
-    entry = duplicates_.erase(entry);
-    acknowledge(duplicate, watermarks, offsets.local_start);
+    entry = duplicates.erase(entry);
+    acknowledge(duplicate, watermarks, start);
   }
-  // A callback may add to these lists, so remove each entry before calling it.
-  while (!awaiting_write_.empty() && awaiting_write_.begin()->first <= watermarks.written_end()) {
-    const Done done = std::move(awaiting_write_.begin()->second);
-    awaiting_write_.erase(awaiting_write_.begin());
+  // A callback may add to this list, so remove each entry before calling it.
+  while (!awaiting_write.empty() && awaiting_write.begin()->first <= watermarks.written_end()) {
+    const Done done = std::move(awaiting_write.begin()->second);
+    awaiting_write.erase(awaiting_write.begin());
     done({});
   }
+}
+
+void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
+                       const OffsetSnapshot& offsets) {
+  while (appends.next_to_acknowledge() != nullptr &&
+         satisfied(op_of(*appends.next_to_acknowledge()), watermarks))
+    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.local_start);
+  if (retries_) advance_retries(watermarks, offsets.local_start);
+  // A callback may add to this list, so remove each entry before calling it.
   for (std::size_t i = 0; i < flushes_.size();) {
     const bool needs_files = flushes_[i].kind == FlushKind::kSegments;
     if (flushes_[i].end > (needs_files ? watermarks.synced_end() : watermarks.durable_end())) {
@@ -77,8 +89,7 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
 
 void AckQueue::fail(AppendList& appends, const Error& error) {
   QueuedWrite* next = appends.take_all();
-  const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
-  const std::multimap<Offset, Done> awaiting_write = std::exchange(awaiting_write_, {});
+  const auto [duplicates, awaiting_write] = retries_ ? std::exchange(*retries_, {}) : Retries{};
   const std::vector<Flush> flushes = std::exchange(flushes_, {});
   while (next != nullptr)
     op_of(*std::exchange(next, next->next_write)).complete(error);

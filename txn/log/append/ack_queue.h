@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -35,9 +36,13 @@ class AckQueue {
   explicit AckQueue(Offset acked_end) : acked_end_(acked_end) {}
 
   /// Adds a retry of an earlier append.
-  void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
+  void add_duplicate(AppendOp& duplicate) {
+    retries().duplicates.emplace(duplicate.end, &duplicate);
+  }
   /// Calls `done` once the batches below `end` can be read at Isolation::kLogEnd.
-  void when_written(Offset end, Done done) { awaiting_write_.emplace(end, std::move(done)); }
+  void when_written(Offset end, Done done) {
+    retries().awaiting_write.emplace(end, std::move(done));
+  }
   void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
     flushes_.push_back({end, kind, std::move(done)});
   }
@@ -63,12 +68,17 @@ class AckQueue {
     FlushKind kind;
     Done done;
   };
+  struct Retries {
+    std::multimap<Offset, AppendOp*> duplicates;
+    std::multimap<Offset, Done> awaiting_write;
+  };
+  Retries& retries();
+  void advance_retries(const Watermarks& watermarks, LocalStart start);
   void acknowledge(AppendOp& append, const Watermarks& watermarks, LocalStart start);
 
   Offset acked_end_;
   Offset remote_start_ = kUnlimited;
-  std::multimap<Offset, AppendOp*> duplicates_;
-  std::multimap<Offset, Done> awaiting_write_;
+  std::unique_ptr<Retries> retries_;  // null until the first, so that an append reads less memory
   std::vector<Flush> flushes_;
 };
 
