@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Counts the instructions and cache lines of a durable append, and fails if they exceed their limits:
 #   bench/append_counts.sh BIN_DIR
-# Needs valgrind, and a release build with ONCELOG_BUILD_BENCH. The limits are for g++ 12 and AVX2.
+# Needs valgrind, and a release build with ONCELOG_BUILD_BENCH. The limits are for GCC 16 and AVX2.
 # A second copy of the payload would add 16 cache lines.
 set -euo pipefail
 instructions_max=6000
