@@ -3,11 +3,6 @@
 add_subdirectory(tools/common/standalone)
 oncelog_install_program(_standalone COMPONENT standalone EXCLUDE_FROM_ALL)
 oncelog_install_program(_debian COMPONENT debian EXCLUDE_FROM_ALL)
-# The C library must also load where libstdc++ is Debian's. A sanitizer has to intercept the shared one.
-if(NOT ONCELOG_SANITIZE)
-  target_link_options(oncelog_c PRIVATE -static-libstdc++)
-endif()
-
 # The tarball contains these libraries, so it carries their licences.
 set(licence_rule DESTINATION ${CMAKE_INSTALL_DOCDIR}/third-party COMPONENT standalone EXCLUDE_FROM_ALL)
 foreach(name IN ITEMS liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev

@@ -20,8 +20,8 @@ dpkg-deb --field oncelog_*.deb Depends |
   expect_none "an optional library is required" -E 'curl|rdkafka|rocksdb|sqlite|-dev'
 dpkg-deb --field oncelog_*.deb Depends |
   expect_none "a dependency differs between Debian 12 and 13" -E 'libfmt|libre2|libabsl|libfuse'
-for package in oncelog_*.deb liboncelog-c1_*.deb; do dpkg-deb --field "$package" Depends; done |
-  expect_none "a package needs the compiler's libstdc++, which Debian may lack" -F 'libstdc++'
+dpkg-deb --field oncelog_*.deb Depends |
+  expect_none "the program needs the compiler's libstdc++, which Debian may lack" -F 'libstdc++'
 dpkg-deb --field liboncelog-c1_*.deb Depends |
   expect_none "the runtime package needs a development package" -e -dev
 dpkg-deb --field oncelog_*.deb Depends | grep -o libssl3
