@@ -12,7 +12,8 @@ ProducerCopy::ProducerCopy(const ProducerTable& table) {
     const std::size_t first = batches_.size();
     producer.for_each_batch([this](const ProducerBatch& batch) { batches_.push_back(batch); });
     producers_.push_back({producer.id, producer.txn_first_offset(), producer.last_timestamp,
-                          producer.last_append_ms(), producer.coordinator_epoch, producer.epoch,
+                          producer.last_append_ms(), producer.uncached_start(),
+                          producer.coordinator_epoch, producer.epoch,
                           static_cast<std::uint8_t>(batches_.size() - first)});
   };
   for (std::size_t bucket = 0; bucket < table.bucket_count(); ++bucket)
@@ -39,6 +40,7 @@ void ProducerCopy::for_each_sorted(
     ProducerEntry entry{fields.epoch, fields.coordinator_epoch, fields.last_timestamp,
                         fields.txn_first_offset};
     entry.last_append_ms = fields.last_append_ms;
+    entry.uncached_start = fields.uncached_start;
     for (std::size_t i = 0; i < fields.batch_count; ++i)
       entry.add(batches_[key.first_batch + i]);
     visit(key.id, entry);

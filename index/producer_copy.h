@@ -28,6 +28,7 @@ class ProducerCopy {
     Offset txn_first_offset = kNoOffset;
     TimestampMs last_timestamp = kNoTimestamp;
     TimestampMs last_append_ms = kNoTimestamp;
+    Offset uncached_start = kNoOffset;
     CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
     ProducerEpoch epoch = kNoProducerEpoch;
     std::uint8_t batch_count = 0;

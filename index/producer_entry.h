@@ -36,12 +36,15 @@ struct ProducerEntry {
   std::array<ProducerBatch, kProducerBatchesMax> batches{};  ///< oldest first, batch_count valid
   /// The log's clock at the last append. -1 if it is unknown, or while a transaction is open.
   TimestampMs last_append_ms = kNoTimestamp;
+  /// The offset of the last batch with sequence 0 that has left the cache, or -1. No file stores
+  /// it.
+  Offset uncached_start = kNoOffset;
 
   bool has_open_txn() const { return txn_first_offset != kNoOffset; }
   std::span<const ProducerBatch> cached() const { return std::span(batches).first(batch_count); }
   Sequence last_sequence() const;        ///< -1 without batches
   void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
-  /// Ignores slots beyond `batch_count`, and `last_append_ms`, which no snapshot or batch shows.
+  /// Ignores slots beyond `batch_count`, and the last two fields, which no snapshot shows.
   friend bool operator==(const ProducerEntry& a, const ProducerEntry& b);
 };
 

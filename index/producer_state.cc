@@ -17,21 +17,17 @@ VerificationGuard next_guard() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
-/// Whether to take `rebuilt` for a use of the id that had expired before `known` began. With the
-/// time of `known`, such a use would pass for active, and the later one's batches for its retries.
-///
-/// A step back in the sequence shows it, if the timestamps allow an expiry: a coordinator's batches
-/// all start at sequence 0. The cache may not reach back to that step. The producer is then dropped
-/// only if its last batch is deleted, because otherwise the records can be compared.
-bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known, Offset log_start,
+/// Whether `rebuilt` describes a use of the id that had expired before `known` began. A step back
+/// in the sequence is no proof by itself, because a coordinator's batches all start at sequence 0.
+bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
                     const ProducerStateOptions& options) {
-  if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0 || known.batch_count == 0)
-    return false;
+  if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0) return false;
   const TimestampMs known_ms =
       std::max({known.last_timestamp, known.last_append_ms, TimestampMs{0}});
   if (!ExpiryRule(known_ms, options).is_old(rebuilt.last_timestamp)) return false;
   const ProducerBatch* previous = &rebuilt.cached().back();
-  if (previous->last_offset < std::min(log_start, known.cached().front().last_offset)) return true;
+  const ProducerBatch start{.last_sequence = 0, .last_offset = known.uncached_start};
+  if (start.last_offset > previous->last_offset && start.restarts_after(*previous)) return true;
   for (const ProducerBatch& batch : known.cached()) {
     if (batch.last_offset <= previous->last_offset) continue;
     if (batch.restarts_after(*std::exchange(previous, &batch))) return true;
@@ -207,12 +203,13 @@ bool ProducerState::renew(Renewed which, TimestampMs now_ms) {
   return has_renewed;
 }
 
-void ProducerState::inherit_expiry(const Lookup& find_known, Offset log_start) {
+void ProducerState::inherit_expiry(const Lookup& find_known) {
   std::vector<ProducerId> expired;
   producers_.change_each([&](KnownProducer& producer) {
     if (producer.has_open_txn()) return;
     const std::optional<ProducerEntry> known = find_known(producer.id);
-    if (!known || is_earlier_use(producer.entry(), *known, log_start, options_)) {
+    // With the time of the later use, an earlier one would pass for active.
+    if (!known || is_earlier_use(producer.entry(), *known, options_)) {
       expired.push_back(producer.id);
     } else if (known->last_append_ms != kNoTimestamp) {
       producer.set_activity(kNoOffset, known->last_append_ms);

@@ -186,9 +186,8 @@ class ProducerState {
   using Lookup = std::function<std::optional<ProducerEntry>(ProducerId)>;
   /// Corrects a state that was rebuilt from snapshots and batches, which show neither the time of
   /// an append nor an expiry. `find_known` returns what the log knew at the same or a later offset.
-  /// Producers that it no longer knew are removed, and the others get its times. Pass `log_start`
-  /// if the log has discarded its later batches, which their producers will send again.
-  void inherit_expiry(const Lookup& find_known, Offset log_start = 0);
+  /// Producers that it no longer knew are removed, and the others get its times.
+  void inherit_expiry(const Lookup& find_known);
   std::uint64_t evicted_count() const { return evicted_count_; }
 
   /// Inserts an entry from a snapshot or the sidecar, and recreates its open transaction. Call it

@@ -83,7 +83,10 @@ void KnownProducer::add(const ProducerBatch& batch) {
   if (has_batches()) {
     if (!older_) older_ = std::make_unique<OlderBatches>();
     if (batch_count_ == kProducerBatchesMax) {
-      oldest_ = static_cast<std::uint8_t>((oldest_ + 1U) % older_->size());
+      const Batch& evicted = older(0);
+      if (evicted.last_sequence == evicted.offset_delta)
+        older_->uncached_start = evicted.last_offset - evicted.offset_delta;
+      oldest_ = static_cast<std::uint8_t>((oldest_ + 1U) % older_->ring.size());
       --batch_count_;
     }
     older(batch_count_ - 1U) = newest_;
@@ -99,6 +102,7 @@ ProducerEntry KnownProducer::entry() const {
   out.last_timestamp = last_timestamp;
   out.txn_first_offset = txn_first_offset();
   out.last_append_ms = last_append_ms();
+  out.uncached_start = uncached_start();
   for_each_batch([&out](const ProducerBatch& batch) { out.add(batch); });
   return out;
 }
@@ -113,6 +117,7 @@ void KnownProducer::set(const ProducerEntry& entry) {
 
 void KnownProducer::set_batches(const ProducerEntry& entry) {
   clear_batches();
+  if (older_) older_->uncached_start = kNoOffset;
   for (const ProducerBatch& batch : entry.cached())
     add(batch);
 }

@@ -44,6 +44,8 @@ class alignas(64) KnownProducer {
   bool has_batches() const { return batch_count_ > 0; }
   Sequence last_sequence() const { return has_batches() ? newest_.last_sequence : kNoSequence; }
   Offset last_offset() const { return has_batches() ? newest_.last_offset : kNoOffset; }
+  /// See ProducerEntry.
+  Offset uncached_start() const { return older_ ? older_->uncached_start : kNoOffset; }
   /// The cached batch with exactly these sequences, unless the producer has started again since.
   std::optional<ProducerBatch> find_batch(Sequence first, Sequence last) const;
   /// Visits the cached batches, oldest first.
@@ -66,11 +68,14 @@ class alignas(64) KnownProducer {
     Sequence last_sequence = kNoSequence;
     std::int32_t offset_delta = 0;
   };
-  using OlderBatches = std::array<Batch, kProducerBatchesMax - 1>;  // a ring
+  struct OlderBatches {
+    std::array<Batch, kProducerBatchesMax - 1> ring;
+    Offset uncached_start = kNoOffset;
+  };
   static ProducerBatch unpacked(const Batch& batch);
 
   /// Counts from the oldest.
-  Batch& older(std::size_t i) const { return (*older_)[(oldest_ + i) % older_->size()]; }
+  Batch& older(std::size_t i) const { return older_->ring[(oldest_ + i) % older_->ring.size()]; }
 
   std::uint8_t batch_count_ = 0;
   std::uint8_t oldest_ = 0;  // in `older_`

@@ -429,8 +429,7 @@ Result<ProducerState> Rewinder::finish_producers() {
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(known, producers);
   restore_deleted_producers(known, first_base, end, keeps_markers, producers);
-  producers.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); },
-                           source_.has_later_batches ? 0 : source_.state.log_start);
+  producers.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); });
   return producers;
 }
 

@@ -407,8 +407,8 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
     const SidecarSegment& last = loaded->segments.back().summary;
     damage_.on_truncation(unfinished_truncation_->restarts() ? 0 : last.base_offset, last.size);
   } else {
-    loaded->producers.inherit_expiry([this](ProducerId id) { return writer_.producers().find(id); },
-                                     loaded->log_start);
+    loaded->producers.inherit_expiry(
+        [this](ProducerId id) { return writer_.producers().find(id); });
     loaded->producers.note_dropped_transactions(writer_.producers());
   }
   const Status installed = install_(std::move(loaded).value());

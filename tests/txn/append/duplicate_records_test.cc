@@ -356,6 +356,40 @@ TEST_P(DuplicateRecords, OfAnExpiredUseOfTheIdStayForgottenIfTheNextUseIsDiscard
   }
 }
 
+TEST_P(DuplicateRecords, OfAnExpiredAndPartlyDeletedUseOfTheIdStayForgotten) {
+  start();
+  for (int number = 0; number < 3; ++number)
+    must_append(*log_, batch(number));
+  must_append(*log_, make_batch({}));
+  ASSERT_OK(log_->delete_records(4));
+  clock().advance_ms(options_.producer_expiration_ms);
+  ASSERT_EQ(log_->expire_producers().value(), 1U);
+
+  for (const int batches : {8, 50, 1}) {
+    for (int number = 0; number < batches; ++number)
+      ASSERT_EQ(log_->append(other_batch(number)).value().first_offset, 7 + 2 * number);
+    ASSERT_OK(log_->truncate(7));
+  }
+}
+
+TEST_P(DuplicateRecords, OfAnActiveProducerWithOldTimestampsAreKnownAfterItsLaterOnesAreDiscarded) {
+  start();
+  const BatchSpec old{.epoch = 3, .timestamp = clock().wall_ms()};
+  clock().advance_ms(2 * options_.producer_expiration_ms);
+  for (int number = 0; number < 10; ++number)
+    must_append(*log_, batch(number, old));
+  ASSERT_OK(log_->delete_records(20));
+  for (int number = 10; number < 18; ++number)
+    must_append(*log_, batch(number, old));
+
+  ASSERT_OK(log_->truncate(20));
+
+  EXPECT_TRUE(is_duplicate_of(18, batch(9, old)));
+  EXPECT_ERROR(ErrorCode::kInvalidProducerEpoch, log_->append(batch(0, {.epoch = 2})));
+  EXPECT_ERROR(ErrorCode::kOutOfOrderSequence, log_->append(batch(11, old)));
+  EXPECT_EQ(log_->append(batch(10, old)).value().first_offset, 20);
+}
+
 TEST_P(DuplicateRecords, AreNotGoneIfTheyExceedALoweredDecodingLimit) {
   const std::int64_t usual_limit = std::exchange(options_.decompressed_bytes_max, 256 << 20);
   start();
