@@ -29,7 +29,7 @@ Result<std::string> mark_partition_directory(Io& io, const LogLocation& location
   return marked;
 }
 
-Status remove_partition_directory(FileSystem& files, const std::string& directory) {
+Status empty_partition_directory(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
   for (const DirEntry& entry : entries) {
     if (entry.type == FileType::kDirectory) {
@@ -39,6 +39,11 @@ Status remove_partition_directory(FileSystem& files, const std::string& director
     }
     ONCELOG_TRY(remove_throttled(files, directory + '/' + entry.name));
   }
+  return {};
+}
+
+Status remove_partition_directory(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY(empty_partition_directory(files, directory));
   Status removed = files.remove_directory(directory);
   const bool is_symlink = !removed.ok() && removed.error().sys_errno == ENOTDIR;
   return is_symlink ? files.unlink(directory) : removed;

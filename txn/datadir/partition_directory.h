@@ -27,7 +27,9 @@ Status initialise_partition_directory(Io& io, const LogLocation& location);
 /// Renames the directory to Kafka's `-delete` or `-stray` form, without a sync. Returns its path.
 Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
                                              const TopicPartition& name, DirectoryState state);
-/// Removes the directory and its files. kAlreadyExists if it contains a subdirectory.
+/// Removes the directory's files. kAlreadyExists if it contains a subdirectory.
+Status empty_partition_directory(FileSystem& files, const std::string& directory);
+/// The same, and then removes the directory.
 Status remove_partition_directory(FileSystem& files, const std::string& directory);
 
 }  // namespace oncelog

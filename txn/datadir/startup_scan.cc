@@ -132,6 +132,7 @@ void StartupScan::erase_checkpoints(const Leftover& directory) {
 void StartupScan::remove_leftovers() {
   const auto warn = [this](const Status& removed) {
     if (!removed.ok()) notes_.push_back(to_string(removed.error()));
+    return removed.ok();
   };
   std::erase_if(directories_, [this](const Leftover& directory) {
     // An incomplete copy is left to the tool that repeats the move, with both directories.
@@ -142,18 +143,26 @@ void StartupScan::remove_leftovers() {
   for (const Leftover& directory : directories_)
     erase_checkpoints(directory);
   const auto write_checkpoints = [&] {
+    bool are_written = true;
     for (DataDir* const data_dir : data_dirs_) {
       if (!directories_.empty() && !data_dir->has_failed() && data_dir->dirty())
-        warn(data_dir->write());
+        are_written &= warn(data_dir->write());
+    }
+    return are_written;
+  };
+  // So would entries in the journal, until the catalog has recorded the deletion.
+  const auto clear_directories = [&](const auto& clear) {
+    for (const auto& [data_dir, path, name] : directories_) {
+      const Status released = data_dir->replayed_journal().sync_and_release(name);
+      warn(released.ok() ? clear(io_.files(), path) : released);
     }
   };
-  write_checkpoints();
-  for (const auto& [data_dir, path, name] : directories_) {
-    // So would entries in the journal, until the catalog has recorded the deletion.
-    const Status released = data_dir->replayed_journal().sync_and_release(name);
-    warn(released.ok() ? remove_partition_directory(io_.files(), path) : released);
+  bool may_remove = write_checkpoints();
+  if (!may_remove) {  // the disk may be full
+    clear_directories(empty_partition_directory);
+    may_remove = write_checkpoints();
   }
-  write_checkpoints();  // if the disk was full
+  if (may_remove) clear_directories(remove_partition_directory);
   for (const Leftover& file : temporary_files_) {
     if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));
   }

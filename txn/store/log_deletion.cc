@@ -105,11 +105,12 @@ Status commit_deleted_names(FileSystem& files, DataDir& data_dir, DataDirSet& di
     entry.erase_obsolete(catalog.id_of(data_dir));
   }
   if (data_dir.dirty()) ONCELOG_TRY(data_dir.write());
-  // An entry that a move by hand has left would suggest a lost partition. After a failure, the
-  // directory's next write removes it.
+  // An entry that a failed move, or a move by hand, has left would suggest a lost partition.
   for (const TopicPartition& name : names) {
     for (const std::unique_ptr<DataDir>& other : directories.data_dirs()) {
-      if (other->lists(name)) static_cast<void>(other->forget(name));
+      if (other->has_failed()) continue;
+      if (other->lists(name)) other->erase(name);
+      ONCELOG_TRY(other->reconcile(name));
     }
   }
   return catalog.commit(changes, nullptr);

@@ -247,6 +247,41 @@ TEST_F(MissingDirectory, ABackupDoesNotMissAPartitionThatWasMovedByHand) {
   EXPECT_OK(back_up_completely(machine_.io(), "/b", "/backup"));
 }
 
+TEST_F(MissingDirectory, ADeletedLogIsNotTakenForLostIfTheCheckpointsCannotBeWritten) {
+  for (const int sys_errno : {EIO, ENOSPC}) {
+    ASSERT_OK(store().close());
+    machine_.kill();
+    machine_.rename("/b/far-0", "/b/far-0." + std::string(32, 'a') + "-delete");
+    fail_always(FaultPoint::kWrite, "*recovery-point*", sys_errno);
+    ASSERT_OK(machine_.start({"/a", "/b"}));
+    EXPECT_TRUE(machine_.paths_with("-delete/0").empty());
+    machine_.kill();
+    machine_.faults().clear();
+
+    ASSERT_OK(machine_.start({"/b", "/a"}));
+
+    EXPECT_TRUE(machine_.paths_with("-delete").empty());
+    ASSERT_EQ(log_end_of(machine_, kFarLog), 0);
+    append_to(kFarLog);
+  }
+}
+
+TEST_F(MissingDirectory, ADeletionAlsoClearsTheCheckpointsThatAMoveByHandHasLeft) {
+  ASSERT_OK(store().close());
+  machine_.kill();
+  machine_.rename("/b/far-0", "/a/far-0");
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+  fail_always(FaultPoint::kWrite, "/b/*recovery-point*");
+
+  EXPECT_ERROR(ErrorCode::kIo, store().delete_log(kFarLog));
+  EXPECT_ERROR(ErrorCode::kIo, store().delete_log(kFarLog));
+  machine_.kill();
+  machine_.faults().clear();
+
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+  EXPECT_EQ(log_end_of(machine_, kFarLog), 0);
+}
+
 TEST_F(MissingDirectory, ARestoreIntoAReplacementDiskLeavesTheOtherLogsOffline) {
   ASSERT_OK(store().move_log(kNearLog, "/b"));
   unmount("/b");
