@@ -103,6 +103,23 @@ TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerIsLost) {
   EXPECT_EQ(fetch({.offset = 3, .isolation = committed}).value().batches().size(), 1U);
 }
 
+TEST_F(FailedOperation, AReloadDoesNotCutOffTheEndOfABatchWhoseLengthIsCorrupt) {
+  machine_.options().commit = CommitStrategy::kPerLog;
+  fill();
+  std::vector<std::byte> corrupt = bytes_of(30);
+  std::byte& length = corrupt.at(position_of(30, kEnd - 1) + batch_field::kBatchLength.end() - 1);
+  length = static_cast<std::byte>(std::to_integer<int>(length) - 4);
+  ASSERT_OK(machine_.disk().write_file(path(30), corrupt));
+  ASSERT_OK(machine_.faults().add({.file = "*.log", .sys_errno = ENOSPC}));
+
+  EXPECT_ERROR(ErrorCode::kDiskFull, log_->append(make_keyed({{"key", "refused"}})));
+  machine_.run_until_idle();
+
+  std::vector<std::byte> after = bytes_of(30);
+  after.resize(std::min(after.size(), corrupt.size()));
+  EXPECT_EQ(after, corrupt);
+}
+
 TEST_F(FailedOperation, ARepairDoesNotTakeTheBatchesAfterARaisedOffsetForATornWrite) {
   fill();
   stop();

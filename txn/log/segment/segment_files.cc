@@ -42,23 +42,33 @@ Status remove_segment(FileSystem& files, const std::string& directory, Offset ba
   return {};
 }
 
+/// Reads the batch that follows `before`, and checks its CRC.
+Status verify_next_batch(File& file, const SidecarSegment& summary, const SidecarSegment& before) {
+  return VerifiedReader(file, summary, {.after = &before}).next().status();
+}
+
 /// Returns the size of the truncated file: the position of the first batch that ends at or after
 /// the offset. The file may lack what follows, because a write has failed.
 Result<std::int64_t> truncation_position(File& file, const TruncationOptions& options) {
   VerifiedReader reader(file, options.summary, {.headers_only = true});
   std::int64_t position = 0;
   Offset kept_end = options.summary.base_offset;
+  SidecarSegment before_last = options.summary;
   while (true) {
     const Result<std::optional<ScannedBatch>> batch = reader.next();
     if (!batch.ok()) {
       const std::optional<SegmentFault>& fault = reader.fault();
       const bool is_past_end = fault && fault->error.position >= position &&
                                fault->unconfirmed_end == kNoOffset && kept_end >= options.data_end;
-      if (is_past_end) return position;
-      return batch.error();
+      if (!is_past_end) return batch.error();
+      // A corrupt length would make the rest of the last batch look like a failed write.
+      if (position > 0) ONCELOG_TRY(verify_next_batch(file, options.summary, before_last));
+      return position;
     }
     if (!*batch) return position;
     if ((*batch)->header.last_offset() >= options.offset) continue;
+    before_last.size = position;
+    before_last.last_offset = position > 0 ? kept_end - 1 : kNoOffset;
     position = (*batch)->end();
     kept_end = (*batch)->header.next_offset();
   }
