@@ -61,6 +61,7 @@ void TxnMachine::fail_journal_and_next_write() {
 bool TxnMachine::explains(const Error& error) const {
   constexpr std::array kOfFailedLog{ErrorCode::kIo,
                                     ErrorCode::kDiskFull,
+                                    ErrorCode::kBusy,  // a retry whose original may be discarded
                                     ErrorCode::kNotCoordinator,
                                     ErrorCode::kCoordinatorLoading,
                                     ErrorCode::kCoordinatorNotAvailable,
