@@ -60,6 +60,12 @@ void repair_offline(Node& node, std::size_t log, sim::Random& random) {
     node.expect(!truncates && !repair.remaining.empty(), Invariant::kCorruptionHidden, log,
                 "a repair succeeds and leaves " + describe(fault));
   }
+  if (!repair.remaining.empty()) return;
+  // The repair has rebuilt the log's state without the deleted batches that a shortened segment
+  // lacks. The shorter file is now the intact one, and later markers depend on that.
+  std::erase_if(known.faults, [&](const FileFault& fault) {
+    return fault.shortens() && fault.offset < repair.before.log_start;
+  });
 }
 
 }  // namespace oncelog::torture::store_level
