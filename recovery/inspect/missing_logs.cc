@@ -79,11 +79,14 @@ Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
   return names;
 }
 
+std::string deletion_marker_path(const std::string& data_dir, const TopicPartition& name) {
+  const std::string unique_id(32, '0');
+  return data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, unique_id);
+}
+
 Status accept_missing_log(FileSystem& files, const std::string& data_dir,
                           const TopicPartition& name) {
-  const std::string unique_id(32, '0');
-  ONCELOG_TRY(files.make_directory(
-      data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, unique_id)));
+  ONCELOG_TRY(files.make_directory(deletion_marker_path(data_dir, name)));
   return files.sync_directory(data_dir);
 }
 

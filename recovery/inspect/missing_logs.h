@@ -2,7 +2,9 @@
 //
 // A deletion or a move first gives a directory a suffix such as `-delete`, and then updates the
 // checkpoints. Such a directory therefore shows that an entry is outdated. Accepting the loss
-// creates an empty one, which works whether or not a store is open.
+// creates an empty one, the *marker*, which works whether or not a store is open. A deletion that
+// cannot update a checkpoint leaves the same marker. Creating the log again removes it, or it would
+// hide the new log's loss.
 //
 // THREADS  any thread; calls that take a `FileSystem` block.
 #pragma once
@@ -37,6 +39,7 @@ void erase_logs_with_directory(std::span<const DirEntry> entries,
 
 Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
                                                       const std::string& data_dir);
+std::string deletion_marker_path(const std::string& data_dir, const TopicPartition& name);
 /// Durably marks the log as deleted.
 Status accept_missing_log(FileSystem& files, const std::string& data_dir,
                           const TopicPartition& name);

@@ -6,10 +6,27 @@
 #include <vector>
 
 #include "index/text_files.h"
+#include "recovery/inspect/missing_logs.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/derived_file.h"
 
 namespace oncelog {
+namespace {
+
+Status empty_partition_directory(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  for (const DirEntry& entry : entries) {
+    if (entry.type == FileType::kDirectory) {
+      return make_error(ErrorCode::kAlreadyExists,
+                        "unexpected subdirectory in a deleted partition; not removed")
+          .at(directory + '/' + entry.name);
+    }
+    ONCELOG_TRY(remove_throttled(files, directory + '/' + entry.name));
+  }
+  return {};
+}
+
+}  // namespace
 
 Status initialise_partition_directory(Io& io, const LogLocation& location) {
   const Uuid id = make_uuid(location.directory, io.clock().wall_ms(), io.clock().monotonic_ns());
@@ -29,24 +46,19 @@ Result<std::string> mark_partition_directory(Io& io, const LogLocation& location
   return marked;
 }
 
-Status empty_partition_directory(FileSystem& files, const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
-  for (const DirEntry& entry : entries) {
-    if (entry.type == FileType::kDirectory) {
-      return make_error(ErrorCode::kAlreadyExists,
-                        "unexpected subdirectory in a deleted partition; not removed")
-          .at(directory + '/' + entry.name);
-    }
-    ONCELOG_TRY(remove_throttled(files, directory + '/' + entry.name));
-  }
-  return {};
-}
-
 Status remove_partition_directory(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY(empty_partition_directory(files, directory));
   Status removed = files.remove_directory(directory);
   const bool is_symlink = !removed.ok() && removed.error().sys_errno == ENOTDIR;
   return is_symlink ? files.unlink(directory) : removed;
+}
+
+Status reduce_to_marker(FileSystem& files, LogLocation& location, const TopicPartition& name) {
+  const std::string marker = deletion_marker_path(location.data_dir->path(), name);
+  // On a full disk, the rename can fail. The present name then serves until the next startup.
+  if (location.directory != marker && files.rename(location.directory, marker).ok())
+    location.directory = marker;
+  return empty_partition_directory(files, location.directory);
 }
 
 }  // namespace oncelog

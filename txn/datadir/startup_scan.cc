@@ -150,19 +150,22 @@ void StartupScan::remove_leftovers() {
     }
     return are_written;
   };
-  // So would entries in the journal, until the catalog has recorded the deletion.
-  const auto clear_directories = [&](const auto& clear) {
-    for (const auto& [data_dir, path, name] : directories_) {
-      const Status released = data_dir->replayed_journal().sync_and_release(name);
-      warn(released.ok() ? clear(io_.files(), path) : released);
-    }
-  };
   bool may_remove = write_checkpoints();
+  // So would entries in the journal, until the catalog has recorded the deletion.
+  std::erase_if(directories_, [&](const Leftover& directory) {
+    return !warn(directory.data_dir->replayed_journal().sync_and_release(directory.name));
+  });
   if (!may_remove) {  // the disk may be full
-    clear_directories(empty_partition_directory);
+    for (auto& [data_dir, path, name] : directories_) {
+      LogLocation location{data_dir, path};
+      warn(reduce_to_marker(io_.files(), location, name));
+      path = location.directory;
+    }
     may_remove = write_checkpoints();
   }
-  if (may_remove) clear_directories(remove_partition_directory);
+  for (const Leftover& directory : directories_) {
+    if (may_remove) warn(remove_partition_directory(io_.files(), directory.path));
+  }
   for (const Leftover& file : temporary_files_) {
     if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));
   }

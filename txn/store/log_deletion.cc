@@ -108,12 +108,20 @@ Status commit_deleted_names(FileSystem& files, DataDir& data_dir, DataDirSet& di
   // An entry that a failed move, or a move by hand, has left would suggest a lost partition.
   for (const TopicPartition& name : names) {
     for (const std::unique_ptr<DataDir>& other : directories.data_dirs()) {
-      if (other->has_failed()) continue;
       if (other->lists(name)) other->erase(name);
-      ONCELOG_TRY(other->reconcile(name));
     }
   }
   return catalog.commit(changes, nullptr);
+}
+
+/// The deletion is committed, so another data directory that is full or failing must not stop it.
+Status remove_renamed(FileSystem& files, const DataDirSet& directories, const TopicPartition& name,
+                      LogLocation renamed) {
+  bool is_unlisted = true;
+  for (const std::unique_ptr<DataDir>& data_dir : directories.data_dirs())
+    is_unlisted &= data_dir->reconcile(name).ok();
+  return is_unlisted ? remove_partition_directory(files, renamed.directory)
+                     : reduce_to_marker(files, renamed, name);
 }
 
 void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& data_dir,
@@ -140,7 +148,7 @@ Status resume_deletion(Io& io, DataDirSet& directories, const TopicPartition& na
   ONCELOG_TRY(rename_to_deleting(io, name, log.location));
   ONCELOG_TRY(commit_deleted_names(io.files(), *log.location.data_dir, directories, {name}));
   const LogLocation renamed = std::exchange(log, {}).location;
-  static_cast<void>(remove_partition_directory(io.files(), renamed.directory));  // or at startup
+  static_cast<void>(remove_renamed(io.files(), directories, name, renamed));  // or at startup
   return {};
 }
 
@@ -167,8 +175,9 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
   std::vector<Shard*> shards;
   for (const LogDeletion& deletion : deletions) {
     const bool has_files = deletion.status.ok() && deletion.renamed.data_dir != nullptr;
-    results.push_back(has_files ? remove_partition_directory(files, deletion.renamed.directory)
-                                : deletion.status);
+    results.push_back(has_files
+                          ? remove_renamed(files, directories, deletion.name, deletion.renamed)
+                          : deletion.status);
     if (!has_files) continue;
     Shard* const shard = &directories.shard_of(*deletion.renamed.data_dir, deletion.name).shard();
     if (std::ranges::find(shards, shard) == shards.end()) shards.push_back(shard);

@@ -455,6 +455,7 @@ void LogOpener::create_directories(std::span<Opening> openings) const {
     new_logs[i]->status = created[i].status;
     if (!created[i].is_placed) continue;
     new_logs[i]->log.location = {created[i].data_dir, created[i].path};
+    remove_deletion_markers(*environment_.files, directories_.data_dirs(), created[i].name);
   }
 }
 

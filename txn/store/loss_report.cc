@@ -10,6 +10,7 @@
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/table_marks.h"
 #include "recovery/plan/plan.h"
+#include "txn/datadir/partition_directory.h"
 #include "txn/log/settings/listed_settings.h"
 
 namespace oncelog {
@@ -71,6 +72,15 @@ Status keep_logs_without_directory(FileSystem& files, std::span<const std::uniqu
     erase_logs_with_directory(entries, names);
   }
   return {};
+}
+
+void remove_deletion_markers(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,
+                             const TopicPartition& name) {
+  for (const std::unique_ptr<DataDir>& data_dir : all) {
+    if (data_dir->has_failed()) continue;
+    // There is usually none. After any other error, the next startup removes it.
+    std::ignore = remove_partition_directory(files, deletion_marker_path(data_dir->path(), name));
+  }
 }
 
 Status check_directory_not_lost(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,

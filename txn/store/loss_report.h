@@ -39,4 +39,8 @@ Status check_directory_not_lost(FileSystem& files, std::span<const std::unique_p
 Error unaccepted_loss_error(const std::string& loss, const std::string& directory,
                             const std::string& accepted_path);
 
+/// Call once a new directory of the log is placed. See missing_logs.h.
+void remove_deletion_markers(FileSystem& files, std::span<const std::unique_ptr<DataDir>> all,
+                             const TopicPartition& name);
+
 }  // namespace oncelog

@@ -6,6 +6,7 @@
 
 #include "oncelog/partition_copy.h"
 #include "oncelog/producer.h"
+#include "oncelog/recorded_loss.h"
 #include "oncelog/transaction_coordinator.h"
 
 #include "tests/txn/catalog/two_directories.h"
@@ -266,20 +267,37 @@ TEST_F(MissingDirectory, ADeletedLogIsNotTakenForLostIfTheCheckpointsCannotBeWri
   }
 }
 
-TEST_F(MissingDirectory, ADeletionAlsoClearsTheCheckpointsThatAMoveByHandHasLeft) {
+TEST_F(MissingDirectory, ADeletionSucceedsIfACheckpointThatAMoveByHandHasLeftCannotBeWritten) {
   ASSERT_OK(store().close());
   machine_.kill();
   machine_.rename("/b/far-0", "/a/far-0");
   ASSERT_OK(machine_.start({"/a", "/b"}));
   fail_always(FaultPoint::kWrite, "/b/*recovery-point*");
 
-  EXPECT_ERROR(ErrorCode::kIo, store().delete_log(kFarLog));
-  EXPECT_ERROR(ErrorCode::kIo, store().delete_log(kFarLog));
+  EXPECT_OK(store().delete_log(kFarLog));
+  EXPECT_TRUE(machine_.paths_with("-delete/0").empty());
   machine_.kill();
   machine_.faults().clear();
 
   ASSERT_OK(machine_.start({"/a", "/b"}));
   EXPECT_EQ(log_end_of(machine_, kFarLog), 0);
+}
+
+TEST_F(MissingDirectory, AnAcceptedLossDoesNotHideTheLossOfTheNextLog) {
+  const auto lose_log = [this](const std::string& to) {
+    const std::string directory = (*store().find_log(kFarLog))->directory();
+    ASSERT_OK(store().close());
+    machine_.kill();
+    machine_.rename(directory, to);
+    ASSERT_OK(machine_.start({"/a", "/b"}));
+    EXPECT_ERROR(ErrorCode::kDamaged, store().open_log(kFarLog, {}));
+  };
+  lose_log("/first");
+  ASSERT_OK(accept_recorded_losses(machine_.io().files(), "/b"));
+  ASSERT_EQ(log_end_of(machine_, kFarLog), 0);
+  append_to(kFarLog);
+
+  lose_log("/second");
 }
 
 TEST_F(MissingDirectory, ARestoreIntoAReplacementDiskLeavesTheOtherLogsOffline) {
