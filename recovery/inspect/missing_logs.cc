@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "storage/base/xxh3.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 
@@ -80,13 +81,17 @@ Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
 }
 
 std::string deletion_marker_path(const std::string& data_dir, const TopicPartition& name) {
-  const std::string unique_id(32, '0');
+  // The suffix can truncate a long name, so the id has to tell two logs apart.
+  const std::string text = to_string(name);
+  const std::string number = std::to_string(xxh3_64(std::as_bytes(std::span(text))));
+  const std::string unique_id = std::string(32 - number.size(), '0') + number;
   return data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, unique_id);
 }
 
 Status accept_missing_log(FileSystem& files, const std::string& data_dir,
                           const TopicPartition& name) {
-  ONCELOG_TRY(files.make_directory(deletion_marker_path(data_dir, name)));
+  Status made = files.make_directory(deletion_marker_path(data_dir, name));
+  if (!made.ok() && made.error().code != ErrorCode::kAlreadyExists) return made;
   return files.sync_directory(data_dir);
 }
 

@@ -55,10 +55,16 @@ Status remove_partition_directory(FileSystem& files, const std::string& director
 
 Status reduce_to_marker(FileSystem& files, LogLocation& location, const TopicPartition& name) {
   const std::string marker = deletion_marker_path(location.data_dir->path(), name);
-  // On a full disk, the rename can fail. The present name then serves until the next startup.
-  if (location.directory != marker && files.rename(location.directory, marker).ok())
-    location.directory = marker;
-  return empty_partition_directory(files, location.directory);
+  if (location.directory == marker) return {};
+  // Not a rename: the directory may be a link, whose target can be in use again by the next
+  // startup.
+  if (!accept_missing_log(files, location.data_dir->path(), name).ok()) {  // the disk may be full
+    ONCELOG_TRY(empty_partition_directory(files, location.directory));
+    ONCELOG_TRY(accept_missing_log(files, location.data_dir->path(), name));
+  }
+  ONCELOG_TRY(remove_partition_directory(files, location.directory));
+  location.directory = marker;
+  return {};
 }
 
 }  // namespace oncelog

@@ -10,7 +10,6 @@
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/table_marks.h"
 #include "recovery/plan/plan.h"
-#include "txn/datadir/partition_directory.h"
 #include "txn/log/settings/listed_settings.h"
 
 namespace oncelog {
@@ -79,7 +78,7 @@ void remove_deletion_markers(FileSystem& files, std::span<const std::unique_ptr<
   for (const std::unique_ptr<DataDir>& data_dir : all) {
     if (data_dir->has_failed()) continue;
     // There is usually none. After any other error, the next startup removes it.
-    std::ignore = remove_partition_directory(files, deletion_marker_path(data_dir->path(), name));
+    std::ignore = files.remove_directory(deletion_marker_path(data_dir->path(), name));
   }
 }
 

@@ -283,6 +283,26 @@ TEST_F(MissingDirectory, ADeletionSucceedsIfACheckpointThatAMoveByHandHasLeftCan
   EXPECT_EQ(log_end_of(machine_, kFarLog), 0);
 }
 
+TEST_F(MissingDirectory, TheAcceptedLossesOfLongNamesWithOnePrefixAreIndependent) {
+  const TopicPartition one{std::string(240, 'x') + 'a', 0};
+  const TopicPartition other{std::string(240, 'x') + 'b', 0};
+  for (const TopicPartition& name : {one, other}) {
+    ASSERT_EQ(log_end_of(machine_, name), 0);
+    ASSERT_OK(store().move_log(name, "/a"));
+    append_to(name);
+  }
+  ASSERT_OK(store().close());
+  machine_.kill();
+  machine_.rename("/a/" + to_string(one), "/one");
+  machine_.rename("/a/" + to_string(other), "/other");
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+
+  ASSERT_OK(accept_recorded_losses(machine_.io().files(), "/a"));
+
+  EXPECT_EQ(log_end_of(machine_, one), 0);
+  EXPECT_EQ(log_end_of(machine_, other), 0);
+}
+
 TEST_F(MissingDirectory, AnAcceptedLossDoesNotHideTheLossOfTheNextLog) {
   const auto lose_log = [this](const std::string& to) {
     const std::string directory = (*store().find_log(kFarLog))->directory();

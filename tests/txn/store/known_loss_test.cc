@@ -5,6 +5,7 @@
 
 #include "oncelog/backend.h"
 #include "oncelog/consumer.h"
+#include "oncelog/fault_io.h"
 #include "oncelog/recorded_loss.h"
 
 #include "storage/io/mount_points.h"
@@ -168,6 +169,36 @@ TEST_F(KnownLoss, StopsOnlyAJobThatUsesTheLog) {
   const Backend backend = open_backend({{"v"}}).value();
   expect_refusal(Consumer::subscribe(backend, {"t"}).status());
   EXPECT_OK(backend.close());
+}
+
+// The next startup would follow such a link, and empty whatever its target holds by then.
+TEST(DeletionMarker, IsNeverTheLinkOfTheDeletedLog) {
+  namespace fs = std::filesystem;
+  const test::TempDirectory temp;
+  const std::string root = temp.string();
+  const auto faults = std::make_shared<FaultPlan>();
+  const StoreOptions options{.data_dirs = {root + "/a", root + "/b"},
+                             .io = std::make_shared<FaultIo>(make_system_io().value(), faults),
+                             .reserve_bytes = 0};
+  const TopicPartition name{"t", 0};
+  std::shared_ptr<Store> store = Store::open(options).value();
+  must_append(*store->open_log(name).value(), make_batch({}));
+  ASSERT_OK(store->move_log(name, root + "/b"));
+  ASSERT_OK(store->close());
+  fs::rename(root + "/b/t-0", root + "/target");
+  fs::create_directory_symlink(root + "/target", root + "/a/t-0");
+  store = Store::open(options).value();
+  ASSERT_OK(faults->add({.file = root + "/b/*", .times = -1, .sys_errno = ENOSPC}));
+
+  ASSERT_OK(store->delete_log(name));
+
+  EXPECT_TRUE(fs::is_empty(root + "/target"));
+  int markers = 0;
+  for (const fs::directory_entry& entry : fs::directory_iterator(root + "/a")) {
+    EXPECT_FALSE(entry.is_symlink()) << entry.path();
+    markers += entry.path().string().ends_with("-delete") ? 1 : 0;
+  }
+  EXPECT_EQ(markers, 1);
 }
 
 TEST(MountPoints, RefuseAStoreOnlyBelowOneThatIsListedAndNotMounted) {
