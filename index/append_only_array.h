@@ -10,6 +10,7 @@
 #include <bit>
 #include <cstddef>
 #include <memory>
+#include <span>
 
 #include "storage/base/assert.h"
 
@@ -59,15 +60,18 @@ class AppendOnlyArray {
     return elements_before(chunk) + static_cast<std::size_t>(end - begin);
   }
 
+  /// For the writer. Unlike `[]`, it reads no chunk. REQUIRES: !empty()
+  const T& back() const { return back_; }
+
   void push_back(const T& value) {
     const std::size_t i = size_.load(std::memory_order_relaxed);
-    const Location location = locate(i);
-    T* chunk = chunks_[location.chunk].load(std::memory_order_relaxed);
-    if (chunk == nullptr) {
-      chunk = std::make_unique<T[]>(kFirstChunk << location.chunk).release();
-      chunks_[location.chunk].store(chunk, std::memory_order_release);
+    if (free_.empty()) {
+      const std::size_t chunk = locate(i).chunk;
+      free_ = {std::make_unique<T[]>(kFirstChunk << chunk).release(), kFirstChunk << chunk};
+      chunks_[chunk].store(free_.data(), std::memory_order_release);
     }
-    chunk[location.index] = value;
+    free_.front() = back_ = value;
+    free_ = free_.subspan(1);
     size_.store(i + 1, std::memory_order_release);
   }
 
@@ -88,8 +92,11 @@ class AppendOnlyArray {
     return {chunk, i - elements_before(chunk)};
   }
 
-  std::array<std::atomic<T*>, kChunks> chunks_{};
+  // `push_back` usually needs only the first three, which are adjacent for that reason.
   std::atomic<std::size_t> size_{0};
+  std::span<T> free_;  // of the last chunk
+  T back_{};
+  std::array<std::atomic<T*>, kChunks> chunks_{};
 };
 
 }  // namespace oncelog

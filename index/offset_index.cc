@@ -39,9 +39,9 @@ void OffsetIndex::append(Offset offset, std::int64_t position) {
   ONCELOG_ASSERT(!is_full());
   ONCELOG_ASSERT(offset >= base_offset_ && offset - base_offset_ <= kRelativeOffsetMax);
   ONCELOG_ASSERT(position >= 0 && position <= kSegmentBytesMax);
-  if (const auto previous = last()) {
-    ONCELOG_ASSERT(offset > previous->offset);
-    ONCELOG_ASSERT(position > previous->position);
+  if (!entries_.empty()) {
+    ONCELOG_ASSERT(offset - base_offset_ > entries_.back().relative_offset);
+    ONCELOG_ASSERT(position > entries_.back().position);
   }
   entries_.push_back(
       {static_cast<std::int32_t>(offset - base_offset_), static_cast<std::int32_t>(position)});

@@ -24,10 +24,10 @@ TimeIndexEntry TimeIndex::last() const {
 }
 
 void TimeIndex::maybe_append(TimestampMs timestamp, Offset offset, bool closing) {
-  const TimeIndexEntry previous = last();
+  const Slot previous = entries_.empty() ? Slot{kNoTimestamp, 0} : entries_.back();
   if (timestamp <= previous.timestamp) return;
   if (size() >= capacity_ || (is_full() && !closing)) return;
-  ONCELOG_ASSERT(offset >= previous.offset);
+  ONCELOG_ASSERT(offset - base_offset_ >= previous.relative_offset);
   ONCELOG_ASSERT(offset - base_offset_ <= kRelativeOffsetMax);
   entries_.push_back({timestamp, static_cast<std::int32_t>(offset - base_offset_)});
 }

@@ -35,15 +35,17 @@ void TailFile::append(std::int64_t position, std::span<const std::byte> bytes,
       begin_.store(position, std::memory_order_release);
     }
   }
-  if (std::exchange(last_chunk_, chunk.get()) != chunk.get()) chunks_.push_back({chunk, position});
   const std::int64_t end = position + std::ssize(bytes);
-  extents_[used] = {end, bytes.data() + bytes.size()};
+  Extent& extent = extents_[used];
+  extent.end = end;
+  extent.memory_end = bytes.data() + bytes.size();
+  if (std::exchange(last_chunk_, chunk.get()) != chunk.get()) extent.chunk = chunk;
   count_.store(used + 1, std::memory_order_release);
   end_.store(end, std::memory_order_release);
 }
 
 void TailFile::detach() {
-  if (chunks_.empty()) return;
+  if (last_chunk_ == nullptr) return;
   const std::int64_t end = end_.load(std::memory_order_relaxed);
   std::vector<std::byte> copy;
   copy.reserve(static_cast<std::size_t>(end - stored_end()));
@@ -51,9 +53,8 @@ void TailFile::detach() {
     copy.insert(copy.end(), part.begin(), part.end());
   const std::lock_guard lock(mutex_);
   detached_ = std::move(copy);
-  extents_.front() = {end, detached_.data() + detached_.size()};
+  extents_.assign(1, {end, detached_.data() + detached_.size(), nullptr});
   count_.store(1, std::memory_order_release);
-  chunks_.clear();
   last_chunk_ = nullptr;
 }
 
@@ -78,16 +79,18 @@ void TailFile::drop_front(std::int64_t bytes) {
   const bool is_all = kept == used.end();
   const std::lock_guard lock(mutex_);
   ONCELOG_ASSERT(file_ != nullptr);
+  FrameChunk last;  // the first extent that is kept may depend on it
+  for (Extent& dropped : std::span(used.begin(), kept)) {
+    if (dropped.chunk) last = std::move(dropped.chunk);
+  }
+  if (!is_all && !kept->chunk) kept->chunk = std::move(last);
   std::shift_left(used.begin(), used.end(), kept - used.begin());
   count_.store(static_cast<std::size_t>(used.end() - kept), std::memory_order_release);
   begin_.store(is_all ? kAllStored : begin, std::memory_order_release);
   if (is_all) {
-    chunks_.clear();
     last_chunk_ = nullptr;
     if (extents_.capacity() > kIdleExtentsMax) extents_ = std::vector<Extent>();
   }
-  const auto later = std::ranges::upper_bound(chunks_, begin, {}, &HeldChunk::begin);
-  if (later != chunks_.begin()) chunks_.erase(chunks_.begin(), later - 1);
 }
 
 /// Returns 0 if `position` is not in memory.

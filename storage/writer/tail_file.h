@@ -38,6 +38,7 @@ class alignas(kCacheLineBytes) TailFile final : public ReadOnlyFile {
   void set_file(std::shared_ptr<File> file);
   /// Adds a reference to `bytes` in `chunk`. They follow all earlier bytes, at `position`.
   void append(std::int64_t position, std::span<const std::byte> bytes, const FrameChunk& chunk);
+  [[gnu::always_inline]] void prefetch_end() const { prefetch_lines<1>(extents_.data() + count()); }
   /// Copies the bytes out of the arena, for a tail that will not be written.
   /// REQUIRES: no result of `front` is in use.
   void detach();
@@ -67,14 +68,11 @@ class alignas(kCacheLineBytes) TailFile final : public ReadOnlyFile {
   struct Extent {
     std::int64_t end = 0;
     const std::byte* memory_end = nullptr;
+    FrameChunk chunk;  // null if that of the previous extent; readers do not use it
 
     std::span<const std::byte> from(std::int64_t position) const {
       return {memory_end - (end - position), memory_end};
     }
-  };
-  struct HeldChunk {
-    FrameChunk chunk;
-    std::int64_t begin = 0;  // the position of the first extent in it
   };
 
   std::size_t count() const { return count_.load(std::memory_order_acquire); }
@@ -86,7 +84,6 @@ class alignas(kCacheLineBytes) TailFile final : public ReadOnlyFile {
   std::atomic<std::size_t> count_{0};  // of the extents in use
   const ReadMemory* last_chunk_ = nullptr;
   std::vector<Extent> extents_;  // resized under the lock
-  std::vector<HeldChunk> chunks_;
   std::vector<std::byte> detached_;
   const std::string path_;
   mutable std::mutex mutex_;

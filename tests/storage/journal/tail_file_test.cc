@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -116,6 +117,22 @@ TEST_F(TailFileTest, RefersToAChunkUntilItsLastByteIsStored) {
   store_front(tail_, 1);
   EXPECT_TRUE(chunk.expired());
   EXPECT_FALSE(next.expired());
+}
+
+TEST_F(TailFileTest, RefersToAChunkWithSeveralExtentsUntilTheLastIsStored) {
+  FrameChunk chunk = std::make_shared<ReadMemory>(std::size_t{3000});
+  std::ranges::copy(segment_part(15'000, 18'000), chunk->bytes().begin());
+  for (std::size_t at = 0; at < 3000; at += 1000)
+    tail_.append(15'000 + static_cast<std::int64_t>(at), chunk->bytes().subspan(at, 1000), chunk);
+  const std::weak_ptr<const ReadMemory> weak = std::exchange(chunk, nullptr);
+
+  for (const std::int64_t bytes : {11'000, 1000, 999}) {
+    store_front(tail_, bytes);
+    ASSERT_FALSE(weak.expired());
+    EXPECT_EQ(read_part(tail_, 0, 20'000), segment_part(0, 18'000));
+  }
+  store_front(tail_, 1);
+  EXPECT_TRUE(weak.expired());
 }
 
 TEST_F(TailFileTest, StaysReadableWithoutItsChunksOnceDetached) {
