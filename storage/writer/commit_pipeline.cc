@@ -107,6 +107,7 @@ void SegmentWriter::enqueue_write(QueuedWrite& write) {
 void SegmentWriter::want_round(bool is_after_callbacks) {
   using Start = CommitPipeline::Start;
   if (tail_) prefetch_lines<1>(tail_.get());
+  if (journal_log_ != nullptr) prefetch_lines<2>(journal_log_);
   if (!is_stopped())
     pipeline_->add(*this, is_after_callbacks ? Start::kAfterCallbacks : Start::kNow);
 }
@@ -298,6 +299,7 @@ bool SegmentWriter::stage_group() {
   }
   const Group group = take_group(std::min(next_entry_bytes(), options_.group_bytes_max));
   if (group.count == 0) return false;
+  tail_->prefetch_end();
   JournalEntry entry;
   if (is_rolling() && position_ == 0) entry.kind = JournalEntry::Kind::kNewSegment;
   entry.end_offset = submitted_.offset;

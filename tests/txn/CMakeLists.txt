@@ -102,6 +102,7 @@ oncelog_add_tests(oncelog_cost_tests unit
   cost/repeated_read_test.cc
   cost/restart_cost_test.cc
   cost/system_call_cost_test.cc
+  cost/tick_cost_test.cc
   cost/tiered_rows.cc
   cost/transaction_rows.cc)
 target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -122,6 +122,17 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     prefetch_lines<5>(&metadata_);
     prefetch_lines<1>(&env_);
     prefetch_lines<1>(&appender_);
+    prefetch_lines<1>(&route_);
+    prefetch_lines<1>(reinterpret_cast<const std::byte*>(this) - 1);  // make_shared's counts
+  }
+  [[gnu::always_inline]] void prefetch_for_driver() const {
+    prefetch_lines<2>(&segments_);
+    prefetch_lines<5>(&writer_);
+    prefetch_lines<2>(&roller_);
+    prefetch_lines<3>(&appender_);
+    prefetch_lines<1>(&lifecycle_);
+    prefetch_lines<1>(&tasks_);
+    prefetch_lines<1>(&sidecar_);
   }
   /// Moves `bytes` into `op`, and checks them under its options.
   Status validate(Buffer&& bytes, AppendOp& op) {
@@ -177,10 +188,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
 
   // ---- appends and replication
+  [[gnu::always_inline]] void prefetch_parts() {
+    writer_.segment_writer().prefetch();
+    segments_.active_segment().prefetch();
+    roller_.prefetch_index_pointers();
+  }
   void append(AppendOp& op) {
-    prefetch_lines<2>(&segments_);
-    prefetch_lines<5>(&writer_);
-    prefetch_lines<2>(&roller_);
     lifecycle_.is_clear() && !preparer_.wants(op) ? appender_.append(op) : preparer_.add(op);
   }
   void flush(Done done) { writer_.flush(std::move(done), FlushKind::kSegments); }
@@ -204,7 +217,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void when_leading(LongPoll poll) { appender_.when_leading(std::move(poll)); }
   void cancel_waits(WaitId first, WaitId last) { writer_.polls().cancel(first, last); }
   Result<Offset> set_high_watermark(Offset offset) {
-    timer_.wake();
+    timer_.wake_by(checkpoint_scheduler_.high_watermark_due_ns());
     return writer_.set_high_watermark(offset);
   }
   /// True with Visibility::kEmbedder, or after a call of `set_high_watermark`.

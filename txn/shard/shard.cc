@@ -108,15 +108,15 @@ void Shard::add_tick(std::int64_t interval_ms, std::function<void()> tick) {
 }
 
 /// Returns whether the mailbox was empty, in which case the caller must notify a driver.
-bool Shard::enqueue(Message&& message) {
+bool Shard::enqueue(Message&& message, const Prefetcher* prefetcher) {
   const MutexLock lock(mailbox_mutex_);
-  mailbox_.push_back(std::move(message));
+  mailbox_.emplace_back(std::move(message), prefetcher);
   mailbox_size_ = mailbox_.size();
   return mailbox_.size() == 1;
 }
 
-void Shard::post(Message message) {
-  if (!enqueue(std::move(message))) return;
+void Shard::post(Message message, const Prefetcher* prefetcher) {
+  if (!enqueue(std::move(message), prefetcher)) return;
   // A sleeping driver is woken through its IoQueue. If there is no driver, the shard's thread takes
   // over, or the queue's descriptor wakes the embedder's event loop.
   if (sleeping_) {
@@ -412,8 +412,15 @@ std::size_t Shard::run_messages() {
     mailbox_size_ = 0;
   }
   const std::size_t count = running_.size();
-  for (Message& message : running_)
-    message();
+  constexpr std::size_t kLead = 2;  // messages, which take about as long as a load from memory
+  const auto prefetcher_at = [&](std::size_t i) {
+    return i < count ? running_[i].prefetcher : nullptr;
+  };
+  for (std::size_t i = 0; i < count; ++i) {
+    if (const Prefetcher* const far = prefetcher_at(i + 2 * kLead)) far->prefetch_target();
+    if (const Prefetcher* const near = prefetcher_at(i + kLead)) near->prefetch_parts();
+    running_[i].run();
+  }
   running_.clear();
   return count;
 }

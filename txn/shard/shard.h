@@ -59,6 +59,7 @@
 #include "txn/shard/callback_queue.h"
 #include "txn/shard/in_flight_io.h"
 #include "txn/shard/metrics_recorder.h"
+#include "txn/shard/prefetcher.h"
 #include "txn/shard/shard_callback.h"
 #include "txn/shard/shard_timers.h"
 
@@ -78,7 +79,8 @@ class Shard {
 
   using Message = std::function<void()>;
   /// Queues a message and wakes a driver. Any thread.
-  void post(Message message);
+  /// `prefetcher` must stay valid until the message runs.
+  void post(Message message, const Prefetcher* prefetcher = nullptr);
   /// Runs `message` at once if the calling thread drives this shard. Otherwise posts it when the
   /// caller's round has ended. REQUIRES: called by a driver.
   template <class Function>
@@ -189,7 +191,12 @@ class Shard {
   /// Runs one round. Does not sleep if `own`, the driver's own blocking call, has finished, or if
   /// callbacks are queued that this driver runs afterwards.
   std::size_t drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own = nullptr);
-  bool enqueue(Message&& message);
+  struct Mail {
+    Message run;
+    const Prefetcher* prefetcher = nullptr;
+  };
+
+  bool enqueue(Message&& message, const Prefetcher* prefetcher = nullptr);
   void post_after_round(Message message);
   std::size_t run_messages();
   void end_round(DriverKind driver);
@@ -216,7 +223,7 @@ class Shard {
   MetricsRecorder metrics_;
 
   Mutex mailbox_mutex_;
-  std::vector<Message> mailbox_ ONCELOG_GUARDED_BY(mailbox_mutex_);
+  std::vector<Mail> mailbox_ ONCELOG_GUARDED_BY(mailbox_mutex_);
   std::atomic<std::size_t> mailbox_size_{0};
   std::atomic<bool> sleeping_{false};  // the driver is in, or about to enter, a sleeping poll
 
@@ -239,7 +246,7 @@ class Shard {
   InFlightIo in_flight_;
   std::size_t background_count_ = 0;
   std::atomic<std::size_t> posters_{0};  // executor tasks that still touch this shard
-  std::vector<Message> running_;
+  std::vector<Mail> running_;
   std::vector<AtRoundEnd> at_round_end_;
   std::vector<Message> after_round_;
   std::vector<Message> forwarded_;

@@ -5,14 +5,14 @@
 
 namespace oncelog {
 
-void ShardRoute::post(Shard::Message message) {
+void ShardRoute::post(Shard::Message message, const Prefetcher* prefetcher) {
   // A log on the control shard has no other shard to move to.
-  if (shard().is_control()) return shard().post(std::move(message));
+  if (shard().is_control()) return shard().post(std::move(message), prefetcher);
   const MutexLock lock(mutex_);
   if (is_moving_) {
     held_.push_back(std::move(message));
   } else {
-    shard().post(std::move(message));
+    shard().post(std::move(message), prefetcher);
   }
 }
 

@@ -26,7 +26,8 @@ class ShardRoute {
   /// Whether the calling thread drives the owner, and no transfer is in progress.
   bool is_here() const { return !is_moving_ && shard().is_driven_here(); }
 
-  void post(Shard::Message message) ONCELOG_EXCLUDES(mutex_);
+  void post(Shard::Message message, const Prefetcher* prefetcher = nullptr)
+      ONCELOG_EXCLUDES(mutex_);
   /// Runs `message` at once if `is_here`, and posts it otherwise.
   template <class Function>
   void dispatch(Function message) {
@@ -46,10 +47,10 @@ class ShardRoute {
  private:
   void finish_transfer(Shard& next, const Shard::Message& arrive) ONCELOG_EXCLUDES(mutex_);
 
-  Mutex mutex_;  // also held while the two atomics change
-  std::vector<Shard::Message> held_ ONCELOG_GUARDED_BY(mutex_);
   std::atomic<Shard*> owner_;
   std::atomic<bool> is_moving_{false};
+  Mutex mutex_;  // also held while the two atomics change
+  std::vector<Shard::Message> held_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog

@@ -59,7 +59,7 @@ class BlockingAppend final : public AppendOp {
 /// An append with a callback. On completion it is queued as a callback and destroyed after it has
 /// run: the callback may own the last reference to the store, which a shard's driver must not
 /// destroy.
-class CallbackAppend final : public AppendOp, public Shard::Callback {
+class CallbackAppend final : public AppendOp, public Shard::Callback, private Prefetcher {
  public:
   CallbackAppend(const std::shared_ptr<LogCore>& log, AppendCallback&& done)
       : shard_(log->shard()), name_(log->name()), log_(log), done_(std::move(done)) {}
@@ -74,10 +74,12 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     if (!append->shard_.append_budget().acquire(append->budget_bytes_))
       return append.release()->refuse();
     ShardRoute& route = append->log_->route();
-    route.post([op = append.release()] {
+    CallbackAppend* const op = append.release();
+    const auto hand_over = [op] {
       const std::shared_ptr<LogCore> log = std::move(op->log_);
       log->append(*op);
-    });
+    };
+    route.post(hand_over, op);
   }
   void complete(Result<AppendResult> outcome) override {
     timer.skip();
@@ -102,6 +104,8 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
 
  private:
+  void prefetch_target() const override { log_->prefetch_for_driver(); }
+  void prefetch_parts() const override { log_->prefetch_parts(); }
   Result<AppendResult> take_outcome() {
     return failure_ ? Result<AppendResult>(std::move(failure_)) : result;
   }

@@ -57,8 +57,7 @@ bool AppendPlacer::roll_needed(const Incoming& incoming, const LogOptions& optio
 bool AppendPlacer::place(const BatchHeader& header, std::int64_t index_interval_bytes) {
   if (size_ == 0) first_timestamp_ = header.max_timestamp;
   max_timestamp_ = std::max(max_timestamp_, header.max_timestamp);
-  const bool indexed =
-      bytes_since_index_ > index_interval_bytes && offset_entries_ < offset_capacity_;
+  const bool indexed = is_entry_due(index_interval_bytes);
   if (indexed) {
     ++offset_entries_;
     if (max_timestamp_ > time_last_ && time_entries_ + 1 < time_capacity_) {

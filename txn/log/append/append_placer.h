@@ -41,6 +41,10 @@ class AppendPlacer {
   /// get a time index entry too.
   bool place(const BatchHeader& header, std::int64_t index_interval_bytes);
 
+  bool is_entry_due(std::int64_t index_interval_bytes) const {
+    return bytes_since_index_ > index_interval_bytes && offset_entries_ < offset_capacity_;
+  }
+
   Offset base_offset() const { return base_offset_; }
   std::int64_t size() const { return size_; }
   bool empty() const { return size_ == 0; }

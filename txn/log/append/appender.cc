@@ -176,8 +176,6 @@ Status Appender::validate(AppendOp& op) const {
 
 void Appender::append(AppendOp& op) {
   if (!lifecycle_.is_writable_now()) return admit(op);
-  writer_.segment_writer().prefetch();
-  segments_.active_segment().prefetch();
   const bool has_room = writer_.segment_writer().queued_bytes() == 0 && waiting_.empty() &&
                         !env_.data_dir->reserve().is_full() && env_.data_dir->format().is_stored();
   has_room && !tasks_.is_linked() ? accept(op) : admit(op);
@@ -481,6 +479,7 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
     if (const ContentHash hash = op.input.batches[i].content_hash; hash != kNoContentHash)
       writer_.producers().recent_batches().add(header, hash);
   }
+  if (!op.indexed.empty()) roller_.prefetch_indexes();
   const Offset first = op.input.batches.front().header.base_offset;
   op.end = op.input.batches.back().header.next_offset();
   op.result.first_offset = first;
@@ -555,8 +554,15 @@ void Appender::on_progress() {
     derived_files_.on_durable(writer_.ends().synced_end());
     if (has_waiting()) resume();
   }
-  const bool is_journaled = writer_.ends().file_end() < writer_.ends().staged_end();
-  tasks_.check_idle(is_journaled ? last_append_ns_ + kJournalTickNs : kNextTick);
+  tasks_.check_idle(next_tick_ns());
+}
+
+/// A log whose durable batches wait for the write of its tail has no periodic work. That write
+/// wakes its timer.
+std::int64_t Appender::next_tick_ns() const {
+  const Watermarks& ends = writer_.ends();
+  if (ends.file_end() >= ends.staged_end()) return kNextTick;
+  return ends.durable_end() < ends.staged_end() ? last_append_ns_ + kJournalTickNs : kNoDeadline;
 }
 
 void Appender::resume() {

@@ -111,6 +111,7 @@ class Appender final : public SegmentWriter::Owner {
   Result<std::int64_t> assign_offsets(AppendOp& op) const;
   std::int64_t queue_memory_bytes() const;
   bool is_queue_full(std::int64_t queued) const;
+  std::int64_t next_tick_ns() const;
   void admit(AppendOp& op);
   void accept(AppendOp& op);
   void add_epochs(const AppendOp& op);

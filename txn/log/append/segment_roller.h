@@ -58,6 +58,15 @@ class SegmentRoller {
   bool place(const BatchHeader& header) {
     return placer_.place(header, metadata_.options().index_interval_bytes);
   }
+  /// Start loading the indexes, for a batch that gets an entry: first their pointers.
+  [[gnu::always_inline]] void prefetch_index_pointers() const {
+    if (placer_.is_entry_due(metadata_.options().index_interval_bytes))
+      prefetch_lines<1>(accept_indexes_.get());
+  }
+  [[gnu::always_inline]] void prefetch_indexes() const {
+    prefetch_lines<2>(accept_indexes_->offset.get());
+    prefetch_lines<2>(accept_indexes_->time.get());
+  }
   const AppendPlacer& placer() const { return placer_; }
   void add_aborted(const AbortedTxn& txn) { accept_indexes_->txn->append(txn); }
 
@@ -80,6 +89,7 @@ class SegmentRoller {
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   AppendPlacer placer_;
+  std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
@@ -87,7 +97,6 @@ class SegmentRoller {
   SidecarBuilder& sidecar_;
   LogWriter& writer_;
 
-  std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
   RingQueue<RolledSegment> rolled_to_;
   std::shared_ptr<LogSegment> unfinished_;
   LogGate& gate_;

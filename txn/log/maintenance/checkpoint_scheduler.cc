@@ -94,9 +94,11 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
     save_sidecar({});
 
   const std::int64_t next_ns = checkpoint_high_watermark(now);
-  if (idle_ns < kIdleNs && ends.file_end() < ends.staged_end())
-    return std::min(next_ns, last_append_ns + kJournalTickNs);
-  if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
+  const bool has_tail = ends.file_end() < ends.staged_end();
+  if (has_tail && !unsynced_since_ns_) return next_ns;  // its write wakes the timer
+  if (has_tail && idle_ns < kIdleNs) return std::min(next_ns, last_append_ns + kJournalTickNs);
+  if (unsynced_since_ns_) return kNextTick;
+  if (idle_ns < kIdleNs) return std::min(next_ns, last_append_ns + kIdleNs);
   if (idle_ns < kTrimIdleNs) return std::min(next_ns, last_append_ns + kTrimIdleNs);
   if (!wants_sidecar || !sidecar_.is_stale()) return next_ns;
   return std::min(next_ns, is_idle_due ? now + kSidecarRetryNs : last_append_ns + kSidecarIdleNs);
@@ -124,11 +126,14 @@ void CheckpointScheduler::save_with_tail() {
   save_sidecar({});
 }
 
+std::int64_t CheckpointScheduler::high_watermark_due_ns() const {
+  return last_high_watermark_save_ns_ + kHighWatermarkNs;
+}
+
 /// Returns the next deadline.
 std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns) {
   if (!segments_.embedder_sets_high_watermark()) return kNoDeadline;
-  const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
-  if (now_ns < due_ns) return due_ns;
+  if (now_ns < high_watermark_due_ns()) return high_watermark_due_ns();
   last_high_watermark_save_ns_ = now_ns;
   record_high_watermark();
   return kNoDeadline;

@@ -33,6 +33,8 @@ class CheckpointScheduler {
   /// Passes the high watermark to the data directory's next checkpoint.
   /// REQUIRES: the log is open and writable.
   void record_high_watermark();
+  /// When `tick` next records it.
+  std::int64_t high_watermark_due_ns() const;
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
   /// waits for those of other logs.
   void save_sidecar(Done done);

@@ -131,7 +131,7 @@ class LogSegment {
   std::optional<SidecarSegment> unconfirmed_summary() const;
   /// A fetch has compared the segment with its summary.
   void set_offsets_confirmed() const { are_offsets_confirmed_ = true; }
-  [[gnu::always_inline]] void prefetch() const { prefetch_lines<3>(&summary_); }
+  [[gnu::always_inline]] void prefetch() const { prefetch_lines<4>(&summary_); }
 
   UnverifiedBytes& unverified() const { return unverified_; }
   TailMirror& mirror() const { return mirror_; }
@@ -187,6 +187,7 @@ class LogSegment {
   std::atomic<TimestampMs> largest_timestamp_;
   std::atomic<Offset> next_offset_;
   std::atomic<std::uint32_t> aborted_count_;
+  std::shared_ptr<SegmentIndexes> pinned_indexes_;  // guarded by mutex_; the driver reads freely
   mutable std::atomic<bool> recently_read_{false};  // cleared by the cache's eviction scan
   mutable std::atomic<bool> are_offsets_confirmed_{false};
   std::atomic<bool> is_closed_{false};
@@ -197,7 +198,6 @@ class LogSegment {
   std::string suffix_;                              // guarded by mutex_
   std::shared_ptr<File> pinned_file_;               // guarded by mutex_
   const TailFile* pinned_tail_ = nullptr;           // guarded by mutex_
-  std::shared_ptr<SegmentIndexes> pinned_indexes_;  // guarded by mutex_; the driver reads freely
   mutable ReadableSegment cached_;                  // guarded by mutex_
   mutable SharedSlot<const ReadableSegment> open_;  // set with mutex_ held
   mutable UnverifiedBytes unverified_;

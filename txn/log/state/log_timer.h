@@ -14,7 +14,8 @@
 
 namespace oncelog {
 
-/// The interval for a busy log whose appends the journal commits. A shard may have thousands.
+/// The interval for a busy log with journaled appends that are not durable. A shard may have
+/// thousands.
 inline constexpr std::int64_t kJournalTickNs = 500'000'000;
 /// Deadlines are times of the monotonic clock, or one of these.
 inline constexpr std::int64_t kNextTick = std::numeric_limits<std::int64_t>::min();
