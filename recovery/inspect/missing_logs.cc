@@ -24,6 +24,16 @@ Result<OffsetCheckpoint> read_valid_checkpoint(FileSystem& files, const std::str
   return offsets.ok() ? std::move(offsets) : OffsetCheckpoint();
 }
 
+/// A generated id starts like this once in 2^48.
+constexpr std::string_view kMarkerIdStart = "000000000000";
+
+/// The suffix can truncate a long name, so the id has to tell two logs apart.
+std::string marker_id_of(const TopicPartition& name) {
+  const std::string text = to_string(name);
+  const std::string number = std::to_string(xxh3_64(std::as_bytes(std::span(text))));
+  return std::string(32 - number.size(), '0') + number;
+}
+
 }  // namespace
 
 bool CheckpointEntries::show_records(const TopicPartition& name) const {
@@ -49,8 +59,10 @@ std::vector<TopicPartition> CheckpointEntries::logs_with_records() const {
 /// The suffix can truncate a long topic name, so the parsed name would not do.
 bool is_renamed_directory_of(const std::string& directory, const TopicPartition& name) {
   const std::optional<PartitionDirectoryName> parsed = parse_directory_name(directory);
-  return parsed && parsed->state != DirectoryState::kLive &&
-         marked_directory_name(name, parsed->state, parsed->unique_id) == directory;
+  if (!parsed || parsed->state == DirectoryState::kLive) return false;
+  const bool is_marker = parsed->unique_id.starts_with(kMarkerIdStart);
+  const std::string id = is_marker ? marker_id_of(name) : parsed->unique_id;
+  return marked_directory_name(name, parsed->state, id) == directory;
 }
 
 void erase_logs_with_directory(std::span<const DirEntry> entries,
@@ -81,11 +93,8 @@ Result<std::vector<TopicPartition>> find_missing_logs(FileSystem& files,
 }
 
 std::string deletion_marker_path(const std::string& data_dir, const TopicPartition& name) {
-  // The suffix can truncate a long name, so the id has to tell two logs apart.
-  const std::string text = to_string(name);
-  const std::string number = std::to_string(xxh3_64(std::as_bytes(std::span(text))));
-  const std::string unique_id = std::string(32 - number.size(), '0') + number;
-  return data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, unique_id);
+  return data_dir + '/' +
+         marked_directory_name(name, DirectoryState::kDeleting, marker_id_of(name));
 }
 
 Status accept_missing_log(FileSystem& files, const std::string& data_dir,

@@ -116,8 +116,10 @@ void StartupScan::erase_checkpoints(const Leftover& directory) {
   const std::string renamed = directory.path.substr(directory.path.rfind('/') + 1);
   std::vector<TopicPartition> names{directory.name};
   if (renamed.size() == kFileNameBytesMax) {  // the suffix may have truncated the topic's name
-    for (const TopicPartition& name : directory.data_dir->logs_with_records()) {
-      if (is_renamed_directory_of(renamed, name)) names.push_back(name);
+    for (const DataDir* const data_dir : data_dirs_) {
+      for (const TopicPartition& name : data_dir->logs_with_records()) {
+        if (is_renamed_directory_of(renamed, name)) names.push_back(name);
+      }
     }
   }
   for (const TopicPartition& name : names) {

@@ -303,6 +303,30 @@ TEST_F(MissingDirectory, TheAcceptedLossesOfLongNamesWithOnePrefixAreIndependent
   EXPECT_EQ(log_end_of(machine_, other), 0);
 }
 
+TEST_F(MissingDirectory, TheMarkerOfALongNameCoversOnlyThatLogInEveryDataDirectory) {
+  const TopicPartition deleted{std::string(240, 'x') + 'a', 0};
+  const TopicPartition lost{std::string(240, 'x') + 'b', 0};
+  for (const TopicPartition& name : {deleted, lost}) {
+    ASSERT_EQ(log_end_of(machine_, name), 0);
+    ASSERT_OK(store().move_log(name, name == lost ? "/a" : "/b"));
+    append_to(name);
+  }
+  ASSERT_OK(store().close());
+  machine_.kill();
+  machine_.rename("/b/" + to_string(deleted), "/a/" + to_string(deleted));
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+  fail_always(FaultPoint::kWrite, "/b/*recovery-point*", ENOSPC);
+  ASSERT_OK(store().delete_log(deleted));
+  machine_.kill();
+  machine_.faults().clear();
+  machine_.rename("/a/" + to_string(lost), "/lost");
+
+  ASSERT_OK(machine_.start({"/a", "/b"}));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, store().open_log(lost, {}));
+  EXPECT_EQ(log_end_of(machine_, deleted), 0);
+}
+
 TEST_F(MissingDirectory, AnAcceptedLossDoesNotHideTheLossOfTheNextLog) {
   const auto lose_log = [this](const std::string& to) {
     const std::string directory = (*store().find_log(kFarLog))->directory();
