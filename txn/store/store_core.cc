@@ -102,7 +102,11 @@ KnownTransactions known_transactions(const std::vector<TopicPartition>& lost,
                           0};
   for (const std::shared_ptr<LogCore>& log : registry.cores()) {
     const OffsetSnapshot offsets = log->view().offsets();
-    if (log->closed_clean() && offsets.last_stable >= offsets.written_end)
+    // The last stable offset is never below the start, so a log whose records are all deleted
+    // does not show an open transaction.
+    const bool is_emptied =
+        offsets.written_end > 0 && offsets.local_start.offset >= offsets.written_end;
+    if (log->closed_clean() && !is_emptied && offsets.last_stable >= offsets.written_end)
       known.settled.insert(log->name());
   }
   return known;

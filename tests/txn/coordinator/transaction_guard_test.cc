@@ -187,6 +187,20 @@ TEST_F(TransactionGuard, IsKeptByACleanCloseThatHasNotEndedTheTransaction) {
   EXPECT_EQ(guards(), 1U);
 }
 
+TEST_F(TransactionGuard, IsKeptIfAllRecordsOfTheOpenTransactionsLogAreDeleted) {
+  ASSERT_NO_FATAL_FAILURE(interrupt_job());
+  ASSERT_OK(crashed_->start({"/a"}));
+  for (const OpenOutcome& opened : crashed_->store().open_logs(nullptr))
+    ASSERT_OK(opened.log);
+  const std::shared_ptr<Log> log = crashed_->store().find_log({"t", 1}).value();
+  ASSERT_OK(log->delete_records(log->offsets().log_end));
+
+  ASSERT_OK(crashed_->store().close());
+
+  ASSERT_TRUE(has_unlisted_transaction(*crashed_));
+  EXPECT_EQ(guards(), 1U);
+}
+
 TEST_F(TransactionGuard, IsKeptByARecoveryThatCannotSeeTheTransaction) {
   ASSERT_NO_FATAL_FAILURE(interrupt_job());
   run_tool({"/a"});
