@@ -21,6 +21,14 @@ void write_text(SimMachine& machine, const std::string& path, const std::string&
   ASSERT_OK(machine.disk().write_file(path, std::as_bytes(std::span(text))));
 }
 
+/// Creates a log with one record. The suffix of a deletion makes the names of such logs equal.
+TopicPartition add_long_named_log(SimMachine& machine, char last, const std::string& data_dir) {
+  TopicPartition name{std::string(240, 'x') + last, 0};
+  must_append(*machine.store().open_log(name).value(), make_batch({}));
+  EXPECT_OK(machine.store().move_log(name, data_dir));
+  return name;
+}
+
 TEST_F(MissingDirectory, AnEmptyMountPointTakesItsLogsOfflineAndStaysEmpty) {
   unmount("/b");
 
@@ -284,18 +292,15 @@ TEST_F(MissingDirectory, ADeletionSucceedsIfACheckpointThatAMoveByHandHasLeftCan
 }
 
 TEST_F(MissingDirectory, TheAcceptedLossesOfLongNamesWithOnePrefixAreIndependent) {
-  const TopicPartition one{std::string(240, 'x') + 'a', 0};
-  const TopicPartition other{std::string(240, 'x') + 'b', 0};
-  for (const TopicPartition& name : {one, other}) {
-    ASSERT_EQ(log_end_of(machine_, name), 0);
-    ASSERT_OK(store().move_log(name, "/a"));
-    append_to(name);
-  }
+  const TopicPartition one = add_long_named_log(machine_, 'a', "/a");
+  const TopicPartition other = add_long_named_log(machine_, 'b', "/a");
   ASSERT_OK(store().close());
   machine_.kill();
   machine_.rename("/a/" + to_string(one), "/one");
   machine_.rename("/a/" + to_string(other), "/other");
   ASSERT_OK(machine_.start({"/a", "/b"}));
+  for (const TopicPartition& name : {one, other})
+    ASSERT_FALSE(store().open_log(name, {}).ok());
 
   ASSERT_OK(accept_recorded_losses(machine_.io().files(), "/a"));
 
@@ -304,13 +309,8 @@ TEST_F(MissingDirectory, TheAcceptedLossesOfLongNamesWithOnePrefixAreIndependent
 }
 
 TEST_F(MissingDirectory, TheMarkerOfALongNameCoversOnlyThatLogInEveryDataDirectory) {
-  const TopicPartition deleted{std::string(240, 'x') + 'a', 0};
-  const TopicPartition lost{std::string(240, 'x') + 'b', 0};
-  for (const TopicPartition& name : {deleted, lost}) {
-    ASSERT_EQ(log_end_of(machine_, name), 0);
-    ASSERT_OK(store().move_log(name, name == lost ? "/a" : "/b"));
-    append_to(name);
-  }
+  const TopicPartition deleted = add_long_named_log(machine_, 'a', "/b");
+  const TopicPartition lost = add_long_named_log(machine_, 'b', "/a");
   ASSERT_OK(store().close());
   machine_.kill();
   machine_.rename("/b/" + to_string(deleted), "/a/" + to_string(deleted));

@@ -3,10 +3,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
+
+#include "oncelog/forwarding_io.h"
 
 #include "tests/support/assert_ok.h"
 #include "tests/support/sim_machine.h"
@@ -15,28 +16,28 @@
 namespace oncelog::testing::tick_cost_test {
 namespace {
 
-class ClockCountingIo final : public Io, public Clock {
+class ClockCountingIo final : public ForwardingIo, private Clock {
  public:
+  explicit ClockCountingIo(const std::shared_ptr<SimIo>& inner)
+      : ForwardingIo(inner), time(inner->clock()) {}
+  Clock& clock() override { return *this; }
+
+  SimClock& time;
+  std::int64_t reads = 0;
+
+ private:
   std::int64_t monotonic_ns() override {
     ++reads;
-    return inner.clock().monotonic_ns();
+    return time.monotonic_ns();
   }
-  std::int64_t wall_ms() override { return inner.clock().wall_ms(); }
-  Clock& clock() override { return *this; }
-  FileSystem& files() override { return inner.files(); }
-  Executor& executor() override { return inner.executor(); }
-  Result<std::unique_ptr<IoQueue>> make_queue() override { return inner.make_queue(); }
-  std::string description() const override { return inner.description(); }
-  bool has_threads() const noexcept override { return false; }
-
-  SimIo inner{std::make_shared<SimDisk>()};
-  std::int64_t reads = 0;
+  std::int64_t wall_ms() override { return time.wall_ms(); }
 };
 
 /// For four seconds of 200 durable appends each, spread over the logs.
 std::int64_t clock_reads(std::size_t count, Visibility visibility) {
   constexpr std::size_t kAppendsPerTick = 10;
-  const auto io = std::make_shared<ClockCountingIo>();
+  const auto io =
+      std::make_shared<ClockCountingIo>(std::make_shared<SimIo>(std::make_shared<SimDisk>()));
   const auto store = Store::open({.data_dirs = {"/a"},
                                   .io = io,
                                   .driver = Driver::kCaller,
@@ -58,7 +59,7 @@ std::int64_t clock_reads(std::size_t count, Visibility visibility) {
           EXPECT_OK(log.set_high_watermark(last + 1));
         }
       }
-      io->inner.clock().advance_ms(50);
+      io->time.advance_ms(50);
       while (store->poll(0) > 0) {
       }
     }
