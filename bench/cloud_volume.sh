@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Compares oncelog, RocksDB and raft-engine on a modelled cloud volume:
 #   sudo bench/cloud_volume.sh PROGRAM [OPTION...]
-# One round of everything takes about nine minutes, and needs an otherwise idle machine.
+# One round of everything takes about ten minutes, and needs an otherwise idle machine.
 #
 #   PROGRAM            the oncelog program, built with librocksdb-dev
 #   --engines          of oncelog,rocksdb,raft-engine (default: all)
@@ -18,9 +18,12 @@ export LC_ALL=C
 # Logs, bytes per append and appends in flight; then the MiB of warm-up and the measured seconds of
 # oncelog, RocksDB and raft-engine. In each of the two periods, oncelog must append more than its
 # journal holds, and RocksDB must flush and compact many memtables. raft-engine defers no work.
+# A bulk row is the same for all, because the page cache's cost depends on the bytes written so far.
+# raft-engine first prefills files for the warm-up and 1.25 times the run at the disk's limit. In a
+# bulk row, that is about 2 GiB on the modelled disk, and 11 GiB on a disk that writes 1 GB/s.
 declare -A plans=(
-  [bulk-8]="8 128000 16         600 8     256 15   64 3"
-  [bulk-64]="64 16000 256       600 8     256 15   64 3"
+  [bulk-8]="8 128000 16         600 8     600 8    600 8"
+  [bulk-64]="64 16000 256       600 8     600 8    600 8"
   [small-1024]="1024 1024 256   960 40    256 15   64 3"
   [small-10000]="10000 1024 256 1536 45   256 15   64 3"
   [cold-read]="1024 1024 256    512 0     512 0    512 0")
