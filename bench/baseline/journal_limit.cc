@@ -113,17 +113,21 @@ void two_copy(const Arguments& arguments) {
   const GroupLoad load(arguments);
   BareJournal journal(arguments.text("dir") + "/journal", load);
   SegmentCopies segments(arguments.text("dir"), load);
-  measure_groups(load, load.journal_bytes,
+  measure_groups(load, arguments.number("warm-up-mib", load.journal_bytes >> 20) << 20,
                  [&](std::int64_t count) { journal.commit(count, &segments); });
 }
 
 }  // namespace
 
 std::vector<Mode> journal_limit_modes() {
-  constexpr const char* kUsage =
-      "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] [--ms 1000] "
-      "[--rate 0]: per_second, p50_us, p99_us, cpu_us";
-  return {{"journal-limit", kUsage, journal_limit}, {"two-copy", kUsage, two_copy}};
+  return {{"journal-limit",
+           "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] [--ms 1000] "
+           "[--rate 0]: per_second, p50_us, p99_us, cpu_us",
+           journal_limit},
+          {"two-copy",
+           "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] [--ms 1000] "
+           "[--rate 0] [--warm-up-mib N]: per_second, p50_us, p99_us, cpu_us",
+           two_copy}};
 }
 
 }  // namespace oncelog::baseline

@@ -107,6 +107,7 @@ add_library(oncelog_bench_commands STATIC
   workloads/broker_callers.cc
   workloads/broker_topic.cc
   workloads/broker_versions.cc
+  workloads/cache_evictor.cc
   workloads/cold_work.cc
   workloads/compare_reads.cc
   workloads/copy_job.cc

@@ -36,13 +36,14 @@ struct ManyLogsArguments {
   std::optional<std::int64_t> in_flight;
   std::optional<std::int64_t> journal_mib;
   std::optional<std::int64_t> warm_up_mib;
+  std::optional<std::int64_t> cache_mib;
   bool cold_read = false;
   std::string only;
   std::string raft_engine;
 
   bool any() const { return logs || any_but_logs(); }
   bool any_but_logs() const {
-    return in_flight || journal_mib || warm_up_mib || cold_read || !only.empty() ||
+    return in_flight || journal_mib || warm_up_mib || cache_mib || cold_read || !only.empty() ||
            !raft_engine.empty();
   }
 };
@@ -202,9 +203,8 @@ struct EngineComparison {
   std::vector<std::string> missing;
   std::string kafka_version;
 
-  double ratio(const RoundFigures& figures) const {
-    const double base = engines.front().second.median_of(&RunFigures::per_second);
-    return base > 0 ? figures.median_of(&RunFigures::per_second) / base : 0;
+  RoundFigures ratios(const RoundFigures& figures) const {
+    return figures.rates_over(engines.front().second);
   }
 };
 
@@ -264,8 +264,8 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
   bench::Table table;
   table.push_back(introduce_engines(arguments));
   for (const auto& [name, figures] : result.engines) {
-    table.push_back(
-        {name, figures.cell(&RunFigures::per_second, 0), text("{:.2f}", result.ratio(figures))});
+    table.push_back({name, figures.cell(&RunFigures::per_second, 0),
+                     result.ratios(figures).cell(&RunFigures::per_second, 2)});
     if (arguments.reads()) continue;
     const double samples = figures.median_of(&RunFigures::per_second) *
                            static_cast<double>(arguments.run_ms) / 1000 /
@@ -290,7 +290,8 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
     Json& row = rows.emplace_back(Json::object({{"name", name}}));
     figures.add_to(row, arguments.reads() ? "mb_per_second" : "per_second",
                    &RunFigures::per_second);
-    row.set(arguments.is_durable_append() ? "of_raw_log" : "of_oncelog", result.ratio(figures));
+    result.ratios(figures).add_to(row, arguments.is_durable_append() ? "of_raw_log" : "of_oncelog",
+                                  &RunFigures::per_second);
     if (arguments.reads()) continue;
     figures.add_to(row, "p50_us", &RunFigures::p50_us);
     figures.add_to(row, "p99_us", &RunFigures::p99_us);
@@ -321,6 +322,10 @@ Status run_many_logs(const CompareArguments& arguments) {
                       "workload; see --in-flight and --only");
   }
   const ManyLogsArguments& given = arguments.many_logs;
+  if (given.cache_mib && given.cold_read) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--cache-mib would evict pages during --cold-read; use only one of them");
+  }
   bench::ManyLogsComparison comparison;
   bench::ManyLogsWork& work = comparison.work;
   work.in_flight = given.in_flight.value_or(work.in_flight);
@@ -328,7 +333,9 @@ Status run_many_logs(const CompareArguments& arguments) {
   work.record_bytes = arguments.record_bytes;
   work.journal_mib = given.journal_mib.value_or(work.journal_mib);
   work.warm_up_mib = given.warm_up_mib.value_or(0);
+  work.cache_mib = given.cache_mib.value_or(0);
   work.cold_read = given.cold_read;
+  work.extends_run = !arguments.given_run_ms;
   work.run_ms = arguments.given_run_ms.value_or(work.run_ms);
   if (const std::int64_t bytes = work.in_flight * work.batch_bytes(); bytes > 32 << 20) {
     return make_error(
@@ -395,8 +402,8 @@ int run_compare(CompareArguments& arguments) {
   }
   if (arguments.many_logs.any()) {
     return fail(make_error(ErrorCode::kInvalidArgument,
-                           "--logs, --in-flight, --journal-mib, --warm-up-mib, --cold-read, "
-                           "--only and --raft-engine need --workload many-logs"));
+                           "--logs, --in-flight, --journal-mib, --warm-up-mib, --cache-mib, "
+                           "--cold-read, --only and --raft-engine need --workload many-logs"));
   }
   arguments.run_ms = arguments.given_run_ms.value_or(arguments.run_ms);
   arguments.rounds = arguments.given_rounds.value_or(arguments.rounds);
@@ -433,6 +440,7 @@ constexpr const char* kCompareDescription =
     "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
     "are installed. Kafka (flush.messages=1 for durable appends) runs\n"
     "with --kafka-classpath. Runs are interleaved, and each median has its range.\n"
+    "A ratio is the median of the ratios within each round.\n"
     "The many-logs workload makes durable appends to random logs from one event loop.\n"
     "It runs both commit strategies, one bare journal write and flush per group (the\n"
     "limit), and RocksDB and raft-engine with one synced write batch per group.\n"
@@ -475,10 +483,11 @@ void add_bench_compare(Command& bench) {
       .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)
       .number("--keys", arguments->keys, "job: also keep counts for this many keys", 0, 10'000'000)
-      .number("--ms", arguments->given_run_ms,
-              "milliseconds per run (default 1000; many-logs: 2000; --rate: 5000), or of appends "
-              "before a restart (30000)",
-              10, 3'600'000)
+      .number(
+          "--ms", arguments->given_run_ms,
+          "milliseconds per run (default 1000; --rate: 5000; many-logs: 2000, repeated until "
+          "oncelog has appended twice its journal's size), or of appends before a restart (30000)",
+          10, 3'600'000)
       .number("--rounds", arguments->given_rounds,
               "runs per engine (default 5; many-logs, restart and --rate: 3)", 1, 1000)
       .number("--logs", many_logs.logs,
@@ -487,11 +496,16 @@ void add_bench_compare(Command& bench) {
       .number("--in-flight", many_logs.in_flight, "many-logs: concurrent appends (default 64)", 1,
               4096)
       .number("--journal-mib", many_logs.journal_mib,
-              "many-logs: size of the journal (default 64); 0 for oncelog's default options", 0,
-              4096)
+              "many-logs: size of the journal, and of the peers' memtables and files (default 0: "
+              "automatic for oncelog, 64 for the peers)",
+              0, 4096)
       .number("--warm-up-mib", many_logs.warm_up_mib,
               "many-logs: data that each engine appends first, in place of its own warm-up", 1,
               1 << 20)
+      .number("--cache-mib", many_logs.cache_mib,
+              "many-logs: evict all but this much of each contender's newest data from the page "
+              "cache, so that pages are reused as in a full cache (default: evict nothing)",
+              1, 1 << 20)
       .flag("--cold-read", many_logs.cold_read,
             "many-logs: after each engine's run, time the read of up to 128 whole, uncached logs, "
             "and that of the first by itself")

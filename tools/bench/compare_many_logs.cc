@@ -2,7 +2,9 @@
 #include "tools/bench/compare_many_logs.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
+#include <optional>
 #include <sstream>
 #include <utility>
 
@@ -21,6 +23,18 @@ namespace {
 
 constexpr const char* kLimitId = "limit";
 constexpr const char* kTwoCopyId = "two-copy";
+constexpr const char* kRaftEngineId = "raft-engine";
+
+/// A contender by whose rate the others' are divided.
+struct RatioBase {
+  const char* id;
+  const char* column;
+  const char* key;
+};
+constexpr std::array kRatioBases{RatioBase{kLimitId, "of limit", "of_limit"},
+                                 RatioBase{kTwoCopyId, "of two-copy", "of_two_copy"},
+                                 RatioBase{kRocksDb.mode, "of RocksDB", "of_rocksdb"},
+                                 RatioBase{kRaftEngineId, "of raft-engine", "of_raft_engine"}};
 
 struct ManyLogsContender {
   std::string id;  ///< as in --only
@@ -34,7 +48,7 @@ struct ContenderChoice {
   std::vector<std::string> missing;
 };
 
-/// A contender's rounds, with the smallest of each of their figures about the journal.
+/// A contender's rounds, with the smallest of each of their other figures.
 struct ContenderRow {
   std::string id;
   std::string name;
@@ -42,6 +56,8 @@ struct ContenderRow {
   std::int64_t journal_bytes = 0;
   double journal_laps = 0;
   double journals_appended = 0;
+  std::int64_t journal_final_bytes = 0;
+  std::int64_t run_ms = 0;  ///< only oncelog's
 
   double per_second() const { return figures.median_of(&RunFigures::per_second); }
   bool has_cold_read() const { return figures.median_of(&RunFigures::read_ms) > 0; }
@@ -72,7 +88,7 @@ std::vector<ManyLogsContender> all_contenders(const Result<std::string>& raft_en
          return as_run(run_rocksdb_groups(parent, work));
        },
        check_peer(kRocksDb)},
-      {"raft-engine", "raft-engine",
+      {kRaftEngineId, "raft-engine",
        [raft_engine](const std::string& parent, const ManyLogsWork& work) {
          return as_run(run_raft_engine(*raft_engine, parent, work));
        },
@@ -126,7 +142,9 @@ ContenderRow summarize_runs(const ManyLogsContender& contender,
           RoundFigures(std::move(figures)),
           smallest(&ManyLogsRun::journal_bytes),
           smallest(&ManyLogsRun::journal_laps),
-          smallest(&ManyLogsRun::journals_appended)};
+          smallest(&ManyLogsRun::journals_appended),
+          smallest(&ManyLogsRun::journal_final_bytes),
+          smallest(&ManyLogsRun::run_ms)};
 }
 
 Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsContender>& contenders,
@@ -143,13 +161,12 @@ Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsConte
   return rows;
 }
 
-/// The rate of `row` over that of the contender `id`; 0 if that did not run.
-double ratio_to(const ContenderRow& row, const std::vector<ContenderRow>& rows,
-                std::string_view id) {
-  for (const ContenderRow& base : rows) {
-    if (base.id == id) return row.per_second() / base.per_second();
-  }
-  return 0;
+/// The rates of `row` over those of the contender `id`, if that ran.
+std::optional<RoundFigures> ratios_to(const ContenderRow& row,
+                                      const std::vector<ContenderRow>& rows, std::string_view id) {
+  const auto base = std::ranges::find(rows, id, &ContenderRow::id);
+  if (base == rows.end()) return std::nullopt;
+  return row.figures.rates_over(base->figures);
 }
 
 /// The reasons why the journal's figures may not be those of its steady state.
@@ -166,7 +183,7 @@ std::vector<std::string> journal_warnings(const std::vector<ContenderRow>& rows,
     if (std::max(row.journal_laps, row.journals_appended) < kJournalLapsMin) {
       warnings.push_back(text(
           "a run covered only {:.1f} laps of the journal, so deferred work may be missing; raise "
-          "--ms or lower --journal-mib",
+          "or omit --ms",
           row.journal_laps));
     }
   }
@@ -191,25 +208,43 @@ void print_cold_reads(const std::vector<ContenderRow>& rows) {
   if (table.size() > 1) print_table(table);
 }
 
+void print_ratios(const std::vector<ContenderRow>& rows) {
+  Table table(rows.size() + 1);
+  table.front().emplace_back("rate in the same round");
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    table[i + 1].push_back(rows[i].name);
+    for (const RatioBase& base : kRatioBases) {
+      const std::optional<RoundFigures> ratios = ratios_to(rows[i], rows, base.id);
+      if (!ratios) continue;
+      if (i == 0) table.front().emplace_back(base.column);
+      table[i + 1].push_back(rows[i].id == base.id ? "1"
+                                                   : ratios->cell(&RunFigures::per_second, 2));
+    }
+  }
+  if (rows.size() > 1 && table.front().size() > 1) print_table(table);
+}
+
 void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
   Table table;
-  table.push_back({text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "of limit",
-                   "of two-copy", "of RocksDB", "p50, µs", "p99, µs", "CPU, µs", "laps"});
+  table.push_back({text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "p50, µs",
+                   "p99, µs", "CPU, µs", "laps"});
   for (const ContenderRow& row : rows) {
-    const auto ratio = [&](std::string_view id) {
-      const double value = ratio_to(row, rows, id);
-      return value > 0 ? text("{:.2f}", value) : std::string("-");
-    };
     const RoundFigures& figures = row.figures;
-    const double samples = row.per_second() * static_cast<double>(work.run_ms) / 1000;
-    table.push_back({row.name, figures.cell(&RunFigures::per_second, 0), ratio(kLimitId),
-                     ratio(kTwoCopyId), ratio(kRocksDb.mode),
+    const double samples =
+        row.per_second() * static_cast<double>(std::max(row.run_ms, work.run_ms)) / 1000;
+    table.push_back({row.name, figures.cell(&RunFigures::per_second, 0),
                      figures.latency_cell(&RunFigures::p50_us, kP50, samples),
                      figures.latency_cell(&RunFigures::p99_us, kP99, samples),
                      figures.cell(&RunFigures::cpu_us, 2)});
     if (row.id == kJournalStrategy) table.back().push_back(text("{:.1f}", row.journal_laps));
   }
   print_table(table);
+  for (const ContenderRow& row : rows) {
+    if (row.id != kJournalStrategy) continue;
+    print_line("the journal had at least {} MiB after the warm-up, and {} MiB after {} ms or more",
+               row.journal_bytes >> 20, row.journal_final_bytes >> 20, row.run_ms);
+  }
+  print_ratios(rows);
   print_cold_reads(rows);
   for (const std::string& warning : journal_warnings(rows, work))
     print_line("WARNING: {}", warning);
@@ -218,16 +253,16 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
 Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
   Json::Array engines;
   for (const ContenderRow& row : rows) {
-    const auto ratio = [&](std::string_view id) {
-      const double value = ratio_to(row, rows, id);
-      return value > 0 ? Json(value) : Json();
-    };
     const RoundFigures& figures = row.figures;
     Json& engine = engines.emplace_back(Json::object({{"name", row.name}}));
     figures.add_to(engine, "per_second", &RunFigures::per_second);
-    engine.set("of_limit", ratio(kLimitId));
-    engine.set("of_two_copy", ratio(kTwoCopyId));
-    engine.set("of_rocksdb", ratio(kRocksDb.mode));
+    for (const RatioBase& base : kRatioBases) {
+      if (const std::optional<RoundFigures> ratios = ratios_to(row, rows, base.id)) {
+        ratios->add_to(engine, base.key, &RunFigures::per_second);
+      } else {
+        engine.set(base.key, Json());
+      }
+    }
     figures.add_to(engine, "p50_us", &RunFigures::p50_us);
     figures.add_to(engine, "p99_us", &RunFigures::p99_us);
     figures.add_to(engine, "cpu_us", &RunFigures::cpu_us);
@@ -240,11 +275,27 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
     if (row.id == kJournalStrategy || row.id == kPerLogStrategy) engine.set("commit", row.id);
     if (row.id != kJournalStrategy) continue;
     engine.set("journal_bytes", row.journal_bytes);
+    engine.set("journal_final_bytes", row.journal_final_bytes);
     engine.set("journal_laps", row.journal_laps);
+    engine.set("journals_appended", row.journals_appended);
+    engine.set("run_ms", row.run_ms);
   }
   return Json::object({{"logs", work.logs},
                        {"engines", std::move(engines)},
                        {"warnings", Json::array_of(journal_warnings(rows, work))}});
+}
+
+void print_method(const ManyLogsWork& work, std::int64_t rounds) {
+  print_line("durable appends of {} x {} bytes to random logs, {} in flight; {}", work.records,
+             work.record_bytes, work.in_flight,
+             work.journal_mib > 0 ? text("journal of {} MiB", work.journal_mib)
+                                  : "journal of automatic size");
+  print_line("page cache: {}",
+             work.cache_mib > 0
+                 ? text("reused pages; all but the newest {} MiB are evicted", work.cache_mib)
+                 : "new pages; the benchmark evicts none");
+  print_line("{} of {} ms{}; CPU time is per append", rounds_caption(rounds), work.run_ms,
+             work.extends_run ? ", or until oncelog has appended twice its journal's size" : "");
 }
 
 }  // namespace
@@ -257,12 +308,7 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
   const auto environment = Environment::of_directory(comparison.directory);
   if (!comparison.json) {
     environment.print();
-    print_line(
-        "durable appends of {} x {} bytes to random logs, {} in flight; {}", work.records,
-        work.record_bytes, work.in_flight,
-        work.journal_mib > 0 ? text("journal of {} MiB", work.journal_mib) : "default options");
-    print_line("{} of {} ms; CPU time is per append", rounds_caption(comparison.rounds),
-               work.run_ms);
+    print_method(work, comparison.rounds);
     for (const std::string& line : choice.missing)
       print_line("{}", line);
   }
@@ -282,6 +328,8 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
                                      {"records", work.records},
                                      {"journal_mib", work.journal_mib},
                                      {"warm_up_mib", work.warm_up_mib},
+                                     {"cache_mib", work.cache_mib},
+                                     {"pages", work.cache_mib > 0 ? "reused" : "new"},
                                      {"run_ms", work.run_ms},
                                      {"rounds", comparison.rounds},
                                      {"results", std::move(results)},

@@ -4,6 +4,7 @@ if(ONCELOG_BUILD_TOOLS)
     append_load_test.cc
     attribution_test.cc
     broker_command_test.cc
+    cache_evictor_test.cc
     cold_work_test.cc
     command_test.cc
     compare_rounds_test.cc

@@ -340,9 +340,8 @@ TEST_F(BenchCommands, CompareManyLogsCountsLapsAndWarnsOfTooFew) {
     const Json& result = summary["results"].items().at(0);
     const double laps = number_at(result["engines"].items().at(0)["journal_laps"]);
     const bool warns = to_text(result["warnings"]).find("laps") != std::string::npos;
-    const double bytes =
-        number_at(result["engines"].items().at(0)["per_second"]) * static_cast<double>(ms) * 1.024;
-    EXPECT_EQ(warns, laps < 2 && bytes < 2 << 20) << to_text(result);
+    const double appended = number_at(result["engines"].items().at(0)["journals_appended"]);
+    EXPECT_EQ(warns, laps < 2 && appended < 2) << to_text(result);
     return HasFailure() || laps >= 2;
   }));
 }
@@ -429,6 +428,9 @@ TEST_F(BenchCommands, RefuseWrongUsageWithOneLine) {
                                       "compare --kafka-classpath /nowhere",
                                       "append --commit never",
                                       "compare --logs 4",
+                                      "compare --cache-mib 4",
+                                      "compare --workload many-logs --cache-mib 0",
+                                      "compare --workload many-logs --cache-mib 4 --cold-read",
                                       "compare --workload job --threads 2",
                                       "compare --workload many-logs --threads 2",
                                       "compare --workload many-logs --only journal,sqlite",

@@ -37,6 +37,13 @@ TEST(CompareRounds, EachFigureHasItsOwnMedianAndRange) {
   EXPECT_EQ(rounds.latency_cell(&RunFigures::p50_us, kP50, 1), "-");
 }
 
+TEST(CompareRounds, RatiosPairTheRunsOfEachRound) {
+  const RoundFigures rounds({{.per_second = 30}, {.per_second = 10}, {.per_second = 20}});
+  const RoundFigures base({{.per_second = 10}, {.per_second = 8}, {.per_second = 40}});
+
+  EXPECT_EQ(rounds.rates_over(base).cell(&RunFigures::per_second, 2), "1.25 (0.50 to 3.00)");
+}
+
 TEST(CompareRounds, OneRoundIsPrintedWithoutARange) {
   const RunFigures run{.per_second = 30};
 

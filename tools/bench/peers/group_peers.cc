@@ -12,6 +12,7 @@
 
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/workloads/cache_evictor.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
 
@@ -19,19 +20,31 @@ namespace oncelog::tools::bench {
 namespace {
 
 constexpr const char* kRaftEngineProgram = "oncelog-raft-engine";
+/// The peers have no automatic size. This one is RocksDB's default for a memtable.
+constexpr std::int64_t kPeerJournalMib = 64;
 
 /// The size of a peer's journal, memtables or files.
 std::int64_t peer_journal_mib(const ManyLogsWork& work) {
-  return work.journal_mib > 0 ? work.journal_mib : kManyLogsJournalMib;
+  return work.journal_mib > 0 ? work.journal_mib : kPeerJournalMib;
 }
 
-/// Adds the options that the engines have and the baselines do not.
+/// 0 leaves it to the peer, whose own warm-up is at most two journals.
+std::int64_t peer_warm_up_mib(const ManyLogsWork& work) {
+  if (work.warm_up_mib > 0 || work.cache_mib == 0) return work.warm_up_mib;
+  return std::max(work.cache_warm_up_mib(), 2 * peer_journal_mib(work));
+}
+
+std::vector<std::string> with_warm_up(std::vector<std::string> words, const ManyLogsWork& work) {
+  if (const std::int64_t mib = peer_warm_up_mib(work); mib > 0)
+    words.insert(words.end(), {"--warm-up-mib", std::to_string(mib)});
+  return words;
+}
+
+/// Adds the options that the engines have and the limit does not.
 std::vector<std::string> with_engine_options(std::vector<std::string> words,
                                              const ManyLogsWork& work) {
-  if (work.warm_up_mib > 0)
-    words.insert(words.end(), {"--warm-up-mib", std::to_string(work.warm_up_mib)});
   if (work.cold_read) words.insert(words.end(), {"--cold-read", std::to_string(work.cold_logs())});
-  return words;
+  return with_warm_up(std::move(words), work);
 }
 
 Result<RunFigures> run_group_peer(std::string_view program, std::vector<std::string> words,
@@ -43,6 +56,7 @@ Result<RunFigures> run_group_peer(std::string_view program, std::vector<std::str
                 std::to_string(work.in_flight), "--bytes", std::to_string(work.batch_bytes()),
                 "--journal-mib", std::to_string(peer_journal_mib(work)), "--ms",
                 std::to_string(work.run_ms)});
+  const CacheEvictor evictor(own.path(), work.cache_mib << 20);
   ONCELOG_TRY_ASSIGN(const Json output, run_program(program, words));
   const RunFigures figures = figures_in(output);
   if (figures.per_second > 0) return figures;
@@ -62,7 +76,7 @@ Result<RunFigures> run_journal_limit(const std::string& parent, const ManyLogsWo
 }
 
 Result<RunFigures> run_two_copy(const std::string& parent, const ManyLogsWork& work) {
-  return run_group_peer(kBaselineProgram, {"two-copy"}, parent, work);
+  return run_group_peer(kBaselineProgram, with_warm_up({"two-copy"}, work), parent, work);
 }
 
 Result<RunFigures> run_rocksdb_groups(const std::string& parent, const ManyLogsWork& work) {
@@ -79,7 +93,7 @@ Result<RunFigures> run_raft_engine(const std::string& program, const std::string
   const double run_bytes =
       limit.per_second * static_cast<double>(work.batch_bytes() * work.run_ms) / 1000;
   const std::int64_t prefill_mib = (static_cast<std::int64_t>(run_bytes * 1.25) >> 20) +
-                                   work.warm_up_mib + 2 * peer_journal_mib(work);
+                                   peer_warm_up_mib(work) + 2 * peer_journal_mib(work);
   return run_group_peer(program,
                         with_engine_options({"--prefill-mib", std::to_string(prefill_mib)}, work),
                         parent, work);

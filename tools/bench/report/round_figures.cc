@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "storage/base/assert.h"
 #include "tools/bench/measure/rounds.h"
 #include "tools/bench/report/series.h"
 #include "tools/common/text.h"
@@ -16,6 +17,16 @@ std::vector<double> RoundFigures::sorted(Figure figure) const {
     values.push_back(run.*figure);
   std::ranges::sort(values);
   return values;
+}
+
+RoundFigures RoundFigures::rates_over(const RoundFigures& base) const {
+  ONCELOG_ASSERT(base.runs_.size() == runs_.size());
+  std::vector<RunFigures> ratios(runs_.size());
+  for (std::size_t round = 0; round < runs_.size(); ++round) {
+    const double divisor = base.runs_[round].per_second;
+    if (divisor > 0) ratios[round].per_second = runs_[round].per_second / divisor;
+  }
+  return RoundFigures(std::move(ratios));
 }
 
 double RoundFigures::median_of(Figure figure) const {

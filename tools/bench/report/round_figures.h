@@ -19,6 +19,10 @@ class RoundFigures {
   /// REQUIRES: at least one run.
   explicit RoundFigures(std::vector<RunFigures> runs) : runs_(std::move(runs)) {}
 
+  /// Rounds whose `per_second` is this rate over that of `base` in the same round, so that a drift
+  /// in the machine's speed cancels out. REQUIRES: `base` has as many rounds.
+  RoundFigures rates_over(const RoundFigures& base) const;
+
   double median_of(Figure figure) const;
   /// "12.5 (11.0 to 14.2)", or only the value if there is one round.
   std::string cell(Figure figure, int decimals) const;

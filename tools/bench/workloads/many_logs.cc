@@ -16,6 +16,7 @@
 #include "storage/io/unique_fd.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/cache_evictor.h"
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/fetch_caller.h"
 #include "tools/bench/workloads/journal_progress.h"
@@ -25,35 +26,56 @@
 namespace oncelog::tools::bench {
 namespace {
 
+/// `encoded_bytes` is the size of a batch with its headers.
+Result<ManyLogsRun> measure_warm_store(AppendLoad& appends, const std::string& data_dir,
+                                       const ManyLogsWork& work, std::size_t encoded_bytes,
+                                       const CacheEvictor& evictor) {
+  const JournalProgress before = read_journal_progress(data_dir);
+  ManyLogsRun run{.figures = {}, .journal_bytes = before.file_bytes};
+  LoadResult total;
+  double count = 0;
+  do {
+    const double evictor_ms = evictor.cpu_ms();
+    ONCELOG_TRY_ASSIGN(const LoadResult part,
+                       appends.measure({.rate = work.rate, .run_ms = work.run_ms}));
+    total.cpu_ms += part.cpu_ms - (evictor.cpu_ms() - evictor_ms);
+    total.latency.merge(part.latency);
+    total.unbegun += part.unbegun;
+    count += part.per_second() * static_cast<double>(part.run_ms) / 1000;
+    run.run_ms += part.run_ms;
+    run.journal_final_bytes = read_journal_progress(data_dir).file_bytes;
+    if (run.journal_final_bytes == 0) break;
+    run.journals_appended =
+        count * static_cast<double>(encoded_bytes) / static_cast<double>(run.journal_final_bytes);
+  } while (work.extends_run && run.journals_appended < kJournalLapsMin);
+  run.figures = figures_of(total);
+  run.figures.per_second = count * 1000 / static_cast<double>(run.run_ms);
+  run.journal_laps = journal_laps_since(data_dir, before);
+  return run;
+}
+
 Result<ManyLogsRun> warm_up_and_measure(const StoreLogs& logs, const StoreOptions& options,
                                         const ManyLogsWork& work) {
   const AppendWork batches{
       .record_bytes = work.record_bytes, .records = work.records, .log_choice = LogChoice::kRandom};
   const Buffer batch = BatchSource(batches, 0).next().bytes;
   const auto is_warm = [&] {
-    if (work.warm_up_mib == 0)
-      return options.commit != CommitStrategy::kSharedJournal ||
-             is_journal_warm(*logs.store, options);
-    const std::uint64_t appends = logs.store->metrics().appended_bytes / batch.size();
-    return std::cmp_greater_equal(appends, (work.warm_up_mib << 20) / work.batch_bytes());
+    const std::uint64_t appended = logs.store->metrics().appended_bytes;
+    if (work.warm_up_mib > 0)
+      return std::cmp_greater_equal(appended / batch.size(),
+                                    (work.warm_up_mib << 20) / work.batch_bytes());
+    return std::cmp_greater_equal(appended, work.cache_warm_up_mib() << 20) &&
+           (options.commit != CommitStrategy::kSharedJournal ||
+            is_journal_warm(*logs.store, options));
   };
+  const std::string& data_dir = options.data_dirs.front();
+  const CacheEvictor evictor(data_dir, work.cache_mib << 20);
   AppendLoad closed_loop(logs, batches, {.in_flight = work.in_flight, .polls_store = true});
   std::optional<AppendLoad> open_loop;
   if (work.rate > 0) open_loop.emplace(logs, batches, Concurrency{0, kOpenLoopInFlightMax, true});
   ONCELOG_TRY(closed_loop.run_until(std::min<std::int64_t>(work.run_ms, 100), is_warm));
-
-  const std::string& data_dir = options.data_dirs.front();
-  const JournalProgress before = read_journal_progress(data_dir);
-  AppendLoad& appends = open_loop ? *open_loop : closed_loop;
-  ONCELOG_TRY_ASSIGN(const LoadResult result,
-                     appends.measure({.rate = work.rate, .run_ms = work.run_ms}));
-  ManyLogsRun run{figures_of(result), before.file_bytes, journal_laps_since(data_dir, before)};
-  if (const std::int64_t size = read_journal_progress(data_dir).file_bytes; size > 0) {
-    const double count = result.per_second() * static_cast<double>(work.run_ms) / 1000;
-    run.journals_appended =
-        count * static_cast<double>(work.batch_bytes()) / static_cast<double>(size);
-  }
-  return run;
+  return measure_warm_store(open_loop ? *open_loop : closed_loop, data_dir, work, batch.size(),
+                            evictor);
 }
 
 /// Returns the number of bytes.

@@ -15,8 +15,6 @@ namespace oncelog::tools::bench {
 /// A run with fewer laps of the journal favours an engine that defers its segment writes.
 inline constexpr double kJournalLapsMin = 2;
 
-inline constexpr std::int64_t kManyLogsJournalMib = 64;
-
 /// The read of a single log can be short enough to fit into a burst of a rate-limited disk.
 inline constexpr std::int64_t kColdReadLogsMax = 128;
 
@@ -29,13 +27,18 @@ struct ManyLogsWork {
   std::int64_t in_flight = 64;
   std::int64_t records = 1;  ///< per batch
   std::int64_t record_bytes = 1024;
-  std::int64_t journal_mib = kManyLogsJournalMib;  ///< 0: the store's default options
+  std::int64_t journal_mib = 0;  ///< 0: the store's default options
   std::int64_t run_ms = 2000;
   std::int64_t rate = 0;         ///< appends per second; 0 for a closed loop
   std::int64_t warm_up_mib = 0;  ///< of record values; 0: each engine's own warm-up
   bool cold_read = false;        ///< after the run, read `cold_logs` logs from the device
+  std::int64_t cache_mib = 0;    ///< the limit of a `CacheEvictor`; 0: writes use new pages
+  /// With the shared journal, repeats `run_ms` until `journals_appended` is `kJournalLapsMin`.
+  bool extends_run = false;
 
   std::int64_t batch_bytes() const { return records * record_bytes; }
+  /// The least default warm-up, after which evictions have begun.
+  std::int64_t cache_warm_up_mib() const { return cache_mib + cache_mib / 4; }
   /// They are evenly spaced: the i-th is log i * logs / cold_logs().
   std::int64_t cold_logs() const { return std::min(logs, kColdReadLogsMax); }
 };
@@ -47,6 +50,8 @@ struct ManyLogsRun {
   double journal_laps = 0;
   /// The measured appends in multiples of the journal's final size, with those that bypassed it.
   double journals_appended = 0;
+  std::int64_t journal_final_bytes = 0;
+  std::int64_t run_ms = 0;  ///< the measured time
 };
 
 /// Runs the workload on a new store in a temporary directory under `parent`. With the journal, the
