@@ -16,15 +16,18 @@ namespace {
   return Failure(make_error(ErrorCode::kInvalidRecord, what));
 }
 
+// The optionals of the parser are not const. GCC would keep a const one in memory, and the copies
+// would then take half of the parser's time.
+
 /// Reads a varint length and that many bytes. A length of -1 means null.
 Result<OptionalBytes> take_nullable(ByteCursor& cursor, RecordRules rules, const char* what) {
-  const auto length = cursor.varint();
+  auto length = cursor.varint();
   if (!length) return malformed_record(what);
   if (*length < 0) {
     if (*length != -1 && rules == RecordRules::kStrict) return malformed_record(what);
     return OptionalBytes{};
   }
-  const auto bytes = cursor.bytes(*length);
+  auto bytes = cursor.bytes(*length);
   if (!bytes) return malformed_record(what);
   return OptionalBytes{*bytes};
 }
@@ -41,7 +44,7 @@ std::span<const std::byte> as_bytes(std::string_view text) {
 Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
                                   std::vector<RecordHeaderView>* headers,
                                   std::int32_t collected_max) {
-  const auto count = cursor.varint();
+  auto count = cursor.varint();
   if (!count) return malformed_record("header count is truncated");
   // Each header takes at least two bytes, so an inflated count is caught before any allocation.
   if (*count < 0 || static_cast<std::size_t>(*count) > cursor.left() / 2) {
@@ -52,9 +55,9 @@ Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
     headers->reserve(static_cast<std::size_t>(*count));
   }
   for (std::int32_t i = 0; i < *count; ++i) {
-    const auto key_length = cursor.varint();
+    auto key_length = cursor.varint();
     if (!key_length) return malformed_record("header key length is invalid");
-    const auto key = cursor.bytes(*key_length);
+    auto key = cursor.bytes(*key_length);
     if (!key)
       return malformed_record("header key length is negative or exceeds the remaining bytes");
     ONCELOG_TRY_ASSIGN(const OptionalBytes value,
@@ -80,18 +83,18 @@ void append_nullable(std::vector<std::byte>& out, const OptionalBytes& bytes) {
                                                   std::vector<RecordHeaderView>* headers,
                                                   std::int32_t collected_max) {
   if (headers != nullptr) headers->clear();
-  const auto length = cursor.varint();
+  auto length = cursor.varint();
   if (!length) return malformed_record("length is truncated or invalid");
-  const auto whole = cursor.bytes(*length);
+  auto whole = cursor.bytes(*length);
   if (!whole) return malformed_record("length is negative or exceeds the remaining bytes");
 
   ByteCursor body(*whole);
   if (!body.byte()) return malformed_record("attributes are missing");
   ParsedRecord out;
-  const auto timestamp_delta = body.varlong();
+  auto timestamp_delta = body.varlong();
   if (!timestamp_delta) return malformed_record("timestamp delta is invalid");
   out.timestamp_delta = *timestamp_delta;
-  const auto offset_delta = body.varint();
+  auto offset_delta = body.varint();
   if (!offset_delta) return malformed_record("offset delta is invalid");
   out.offset_delta = *offset_delta;
   ONCELOG_TRY_ASSIGN(out.key, take_nullable(body, rules, "key length is invalid"));
