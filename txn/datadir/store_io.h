@@ -35,9 +35,11 @@ class StoreIo final : public ForwardingIo {
 
   /// Closes some cached files, or returns false if there are none.
   using Evict = std::function<bool()>;
-  /// A call that fails with EMFILE or ENFILE is repeated while `evict` returns true.
-  /// REQUIRES: no other thread uses this object yet.
-  void on_descriptor_shortage(Evict evict) { evict_ = std::move(evict); }
+  /// A call that fails with EMFILE or ENFILE is repeated while `evict` returns true. Returns the
+  /// function that it replaces. REQUIRES: no other thread uses this object meanwhile.
+  Evict on_descriptor_shortage(Evict evict) { return std::exchange(evict_, std::move(evict)); }
+  /// The Io that the store was given, whose calls evict nothing.
+  Io& underlying() { return base(); }
 
   FileSystem& files() override { return *files_; }
 

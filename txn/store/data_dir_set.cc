@@ -88,8 +88,7 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
-  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
-    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery, startup)));
+  ONCELOG_TRY(prepare_all(identity, recovery, startup));
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     if (options_.background && !data_dir->has_failed()) {
@@ -141,13 +140,8 @@ Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& sc
     ONCELOG_TRY(verify_node_identity(data_dirs_, options_.cluster_id, options_.node_id));
   ONCELOG_TRY_ASSIGN(std::optional<MetaProperties> identity,
                      find_node_identity(data_dirs_, options_.node_id, notes_));
-  // The catalog of several directories needs every topic id, and replay those of the busy logs.
-  const auto has_journal = [this](const std::string& path) {
-    return io_.files().stat(path + '/' + std::string(kJournalFile)).ok();
-  };
-  if (io_.has_threads() &&
-      (data_dirs_.size() > 1 || std::ranges::any_of(options_.data_dirs, has_journal)))
-    prefetch_all_logs(io_, options_.data_dirs);
+  // The catalog of several directories needs every topic id.
+  if (data_dirs_.size() > 1) prefetch_all_logs(io_, options_.data_dirs);
   ONCELOG_TRY(recovery.check());
   if (!identity && unavailable_.empty()) {
     if (options_.verify_identity && options_.cluster_id.empty())
@@ -255,6 +249,20 @@ Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
   for (const std::string& path : renamed)
     events_.emit(StoreEvent::Kind::kMoved, name, describe_stray(path));
   return status;
+}
+
+/// A replay needs the topic ids of the busy logs, and the rest of the start needs their other small
+/// files. With several directories, `lock_and_check` has loaded them.
+Status DataDirSet::prepare_all(const std::optional<MetaProperties>& identity,
+                               const CatalogRecovery& recovery, const StartupOptions& startup) {
+  std::optional<BackgroundPrefetch> prefetch;
+  if (io_.has_threads() && data_dirs_.size() == 1 &&
+      io_.files().stat(journal_path(data_dirs_.front()->path(), 0)).ok())
+    prefetch.emplace(io_, paths_of(data_dirs_));
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
+    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery, startup)));
+  if (prefetch && !data_dirs_.front()->has_failed()) prefetch->wait();
+  return {};
 }
 
 Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,

@@ -100,6 +100,8 @@ class DataDirSet {
                                                        CatalogRecovery& recovery);
   Status lock_and_scan(const std::string& path, StartupScan& scan, CatalogRecovery& recovery);
   Status mark_unavailable(const std::string& path, const Error& error);
+  Status prepare_all(const std::optional<MetaProperties>& identity, const CatalogRecovery& recovery,
+                     const StartupOptions& startup);
   Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
                  const CatalogRecovery& recovery, const StartupOptions& startup);
   Status format(DataDir& data_dir, const std::optional<MetaProperties>& identity);

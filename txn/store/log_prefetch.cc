@@ -95,11 +95,13 @@ std::uint32_t threads_for_logs(Io& io, std::size_t logs, std::size_t devices) {
   return static_cast<std::uint32_t>(std::max<std::size_t>(threads, 1));
 }
 
-void prefetch_logs(Io& io, const std::vector<PrefetchedLog>& logs, std::size_t devices) {
+void prefetch_logs(Io& io, const std::vector<PrefetchedLog>& logs, std::size_t devices,
+                   const std::stop_token& stop) {
   if (!io.has_threads() || logs.size() < kLogsPerPrefetch) return;
   const std::uint32_t threads = threads_for_logs(io, logs.size(), devices);
   const std::size_t descriptors_each = io.files().descriptor_limit() / 8 / threads;
   const auto load_group = [&](std::size_t group) {
+    if (stop.stop_requested()) return;
     const auto rest = std::span(logs).subspan(group * kLogsPerPrefetch);
     PrefetchGroup(io, descriptors_each).run(rest.first(std::min(rest.size(), kLogsPerPrefetch)));
   };
@@ -110,7 +112,8 @@ void prefetch_logs(Io& io, const std::vector<PrefetchedLog>& logs, std::size_t d
   if (thread.ok()) thread->join();
 }
 
-void prefetch_all_logs(Io& io, const std::vector<std::string>& data_dirs) {
+void prefetch_all_logs(Io& io, const std::vector<std::string>& data_dirs,
+                       const std::stop_token& stop) {
   if (!io.has_threads()) return;
   std::multimap<TopicPartition, PrefetchedLog> found;
   for (const std::string& data_dir : data_dirs) {
@@ -127,7 +130,34 @@ void prefetch_all_logs(Io& io, const std::vector<std::string>& data_dirs) {
   logs.reserve(found.size());
   for (auto& [name, log] : found)
     logs.push_back(std::move(log));
-  prefetch_logs(io, logs, data_dirs.size());
+  prefetch_logs(io, logs, data_dirs.size(), stop);
+}
+
+BackgroundPrefetch::BackgroundPrefetch(StoreIo& io, const std::vector<std::string>& data_dirs)
+    : io_(io), usual_evict_(io.on_descriptor_shortage([this] {
+        cancel();
+        return true;
+      })) {
+  Result<std::thread> started = start_background_thread(
+      "oncelog-open", [&files = io.underlying(), data_dirs, stop = stop_.get_token()] {
+        prefetch_all_logs(files, data_dirs, stop);
+      });
+  if (started.ok()) thread_ = std::move(started).value();
+}
+
+BackgroundPrefetch::~BackgroundPrefetch() {
+  cancel();
+  io_.on_descriptor_shortage(std::move(usual_evict_));
+}
+
+void BackgroundPrefetch::wait() {
+  const MutexLock lock(mutex_);
+  if (thread_.joinable()) thread_.join();
+}
+
+void BackgroundPrefetch::cancel() {
+  stop_.request_stop();
+  wait();
 }
 
 }  // namespace oncelog

@@ -8,6 +8,7 @@ oncelog_add_tests(oncelog_store_tests unit
   open_crash_test.cc
   open_many_test.cc
   platform_limits_test.cc
+  replay_prefetch_test.cc
   store_support.cc
   stress_test.cc)
 target_link_libraries(oncelog_store_tests PRIVATE oncelog_test_support)
