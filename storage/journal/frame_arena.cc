@@ -41,6 +41,7 @@ void FrameArena::replace_chunk(std::size_t bytes_min) {
   const bool is_large = std::max(last_frame_bytes_, bytes_min) >= kHugePageFrameBytesMin;
   const HugePages use = is_large ? huge_pages_ : HugePages::kNone;
   if (chunk()) held_.push_back(std::move(chunk_));
+  collect();
   std::erase_if(spare_, [&](const Chunk& spare) {
     return spare.memory->bytes().size() < size ||
            (use == HugePages::kAllChunks && spare.refuses_huge_pages);
@@ -55,14 +56,14 @@ void FrameArena::replace_chunk(std::size_t bytes_min) {
 }
 
 std::int64_t FrameArena::collect() {
-  std::int64_t held_bytes = 0;
+  held_bytes_ = 0;
   std::erase_if(held_, [&](const Chunk& earlier) {
     const bool is_free = earlier.memory.use_count() == 1;
     if (is_free && spare_.size() < kSpareChunksMax) spare_.push_back(earlier);
-    if (!is_free) held_bytes += std::ssize(earlier.memory->bytes());
+    if (!is_free) held_bytes_ += std::ssize(earlier.memory->bytes());
     return is_free;
   });
-  return held_bytes;
+  return held_bytes_;
 }
 
 void FrameArena::release() {

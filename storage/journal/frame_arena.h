@@ -39,8 +39,11 @@ class FrameArena {
   /// A finished frame takes the first `bytes` of the room.
   void take(std::size_t bytes);
 
-  /// Frees the earlier chunks that nothing holds, and returns the size of the others.
+  /// Frees the earlier chunks that nothing holds, and returns the size of the others. This visits
+  /// every chunk. It also happens when `chunk` is replaced.
   std::int64_t collect();
+  /// The result of the last `collect`, which is at least that of the next one.
+  std::int64_t held_bytes() const { return held_bytes_; }
   /// Also frees the current chunk and the spare ones. REQUIRES: no frame is being built.
   void release();
 
@@ -58,6 +61,7 @@ class FrameArena {
   Chunk chunk_;
   std::span<std::byte> room_;
   std::vector<Chunk> held_;
+  std::int64_t held_bytes_ = 0;
   std::vector<Chunk> spare_;
 };
 

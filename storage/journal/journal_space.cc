@@ -323,6 +323,7 @@ void JournalWriter::release_old_frames() {
 }
 
 void JournalWriter::tick() {
+  arena_.collect();
   if (state_ == State::kOpen) release_old_frames();
   if (frames_.is_due()) driver_.want_round();  // the tails may have delayed it
   written_.tick();

@@ -137,7 +137,9 @@ void JournalWriter::want_frame() {
 void JournalWriter::begin_round() {
   allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
   tails_.set_limits(limits_.memory_bytes, allowance_.value_or(limits_.memory_bytes));
-  tails_.set_arena_bytes(arena_.collect());
+  // With hundreds of chunks, an exact figure is too costly for each round.
+  tails_.set_arena_bytes(arena_.held_bytes());
+  if (tails_.is_urgent()) tails_.set_arena_bytes(arena_.collect());
   tails_.update_pace(meter_.cost());
   arena_.use_huge_pages(huge_pages_at(tails_.pace()));
   is_filling_ = true;

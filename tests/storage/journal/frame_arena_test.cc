@@ -49,6 +49,19 @@ TEST(FrameArena, ReusesOnlyChunksThatNothingHolds) {
   EXPECT_EQ(arena.collect(), std::ssize(held.chunk->bytes()));
 }
 
+TEST(FrameArena, FreesChunksWhenItNeedsAnotherOne) {
+  FrameArena arena(1 << 20);
+  const HeldBatches held = commit_filled(arena, 1);
+
+  for (int i = 0; i < 200; ++i) {
+    arena.room(16 << 10);
+    arena.take(16 << 10);
+  }
+
+  EXPECT_EQ(arena.held_bytes(), std::ssize(held.chunk->bytes()));
+  EXPECT_EQ(std::ranges::count(held.bytes, std::byte{1}), 10'000);
+}
+
 TEST(FrameArena, KeepsTheBatchesOfAFrameThatOutgrowsItsChunk) {
   FrameArena arena(1 << 20);
   JournalFrame frame(arena);
