@@ -33,7 +33,7 @@
 //                                          covers that log.
 //   starts with an append above   segment  For correctness: it is written and synced in parts, and
 //     `unsynced_bytes_max`                 a journal entry holds only whole appends.
-//   has 4 KiB or more, and the    later    Many logs on a saturated disk. The group would only
+//   has 4 KiB to 4 R, and the     later    Many logs on a saturated disk. The group would only
 //     disk is busy                round    queue in the device. Here it grows, so each sync carries
 //                                          more. A group that waits for the journal is exempt.
 //   has over R in a bulk round    segment  Many logs with medium batches, which would lose half of
@@ -89,6 +89,12 @@ constexpr std::int64_t kLongFrameBytes = 32 << 10;
 
 constexpr std::size_t kCrowdedLogs = 32;
 constexpr std::int64_t kCrowdedSyncsReported = 10'000;
+
+/// Whether a group should grow while the disk works on earlier ones. From four requests' worth of
+/// bytes on, it would save little, and the disk would be idle during its write to the page cache.
+bool gains_by_waiting(std::int64_t group_bytes, std::int64_t request_bytes) {
+  return group_bytes < 4 * request_bytes;
+}
 
 }  // namespace
 
@@ -241,8 +247,8 @@ CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   if (!log.options_.is_durable || bytes >= large_bytes_ || log.has_bulk_group_ ||
       log.options_.is_linked || log.must_split())
     return Route::kSegment;
-  if (is_disk_busy_ && bytes >= kGatheredBytesMin && !log.waits_for_journal_ &&
-      direct_.gathered >= large_bytes_) {
+  if (is_disk_busy_ && bytes >= kGatheredBytesMin && gains_by_waiting(bytes, request_bytes_) &&
+      !log.waits_for_journal_ && direct_.gathered >= large_bytes_) {
     if (!gathering_) gathering_ = Gathering{direct_.gathered - large_bytes_ + 1};
     return Route::kLaterRound;
   }
@@ -346,9 +352,11 @@ void SegmentWriter::index_staged() {
 
 void CommitPipeline::write_directly(SegmentWriter& log) {
   const bool is_large = log.queued_bytes_ >= large_bytes_;
-  // While the log has a sync in flight, only a large group is written. A smaller one waits and
-  // grows, because it could not start its own sync yet anyway.
-  if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0) return;
+  // While the log has a sync in flight, a small group waits and grows, because it could not start
+  // its own sync yet anyway. A larger one is written now, and the log's next sync covers it.
+  if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0 &&
+      gains_by_waiting(log.queued_bytes_, request_bytes_))
+    return;
   // The group may have to wait for the tail, and would not look like bulk in a round by itself.
   log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log);
   if (!log.drain_tail()) return;

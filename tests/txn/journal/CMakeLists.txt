@@ -13,6 +13,7 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   journal_flushes_test.cc
   journal_machine.cc
   one_frame_commit_test.cc
+  overlapping_write_test.cc
   pending_deletion_test.cc
   replay_content_test.cc
   replay_cost_test.cc
