@@ -763,8 +763,8 @@ Status LogOpener::load(Opening& opening) const {
   environment.place(
       directories_.shard_of(*opening.log.location.data_dir, opening.name).placement());
   const std::string& directory = opening.log.location.directory;
-  opening.log.core =
-      std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
+  opening.log.core = std::allocate_shared<LogCore>(PoolAllocator<LogCore>(log_memory_), environment,
+                                                   opening.name, directory, opening.options);
   LogCore& core = *opening.log.core;
   if (opening.manifest.starts_tiering()) {
     const auto stored =

@@ -23,6 +23,7 @@
 #include "oncelog/store.h"
 
 #include "recovery/plan/recover.h"
+#include "storage/io/huge_page_pool.h"
 #include "txn/log/log_core.h"
 #include "txn/log/settings/listed_settings.h"
 #include "txn/log/state/log_environment.h"
@@ -93,6 +94,7 @@ class LogOpener {
 
   Io& io_;
   const LogEnvironment environment_;
+  const std::shared_ptr<HugePagePool> log_memory_ = std::make_shared<HugePagePool>();
   DataDirSet& directories_;
   LogRegistry& registry_;
   const EventSink& events_;

@@ -1,6 +1,7 @@
 # The seam: its contract over the system's files and over the simulator, and what only one of them has.
 oncelog_add_tests(oncelog_io_tests unit
   durable_write_test.cc
+  huge_page_pool_test.cc
   io_contract.cc
   io_contract_test.cc
   io_queue_contract_test.cc
