@@ -28,7 +28,7 @@ class BackgroundPace {
   std::int64_t piece_bytes() const { return piece_bytes_; }
   /// Whether the pieces are smaller than is efficient, for the sake of latency.
   bool is_small() const { return piece_bytes_ < large_bytes_; }
-  /// Whether they are larger, and tails wait for each other, to save CPU time.
+  /// Whether they are larger, to save CPU time.
   bool is_burst() const { return is_burst_; }
   /// Whether the device's commits show that it could take bursts.
   bool is_device_fast() const;

@@ -56,8 +56,9 @@ class JournalClient {
 
   /// Writes the durable batches that are only in memory; see `TailScheduler::on_write_done`.
   virtual void write_tail() = 0;
-  /// Follows a `write_tail` for which the device has spare time. The log may save its sidecar too.
-  virtual void on_early_write() {}
+  /// Follows a `write_tail`, except while the store closes. The log may save its sidecar, which
+  /// then needs no further write of the tail. `is_early`: the device has spare time.
+  virtual void on_tail_requested(bool /*is_early*/) {}
   /// Writes and syncs the log's segments, so that the journal can reclaim space.
   virtual void sync_file() = 0;
   /// Syncs what is in the segments, without writing the tail. False if that is already synced.

@@ -36,10 +36,9 @@
 // A buffer is also written when it reaches one piece, because larger writes gain little and
 // delay frames; when the ring needs its entries' space; and when it is old (see `tick`).
 //
-// BackgroundPace can change the pace in two ways. In *bursts*, the writes that are due wait until
-// they add up to one piece. With spare time, the lap is shortened by *early* writes. They count
-// towards the usual lap, but are dropped when the device does not take them at once, so they are
-// never late and no frame waits for them.
+// If BackgroundPace finds spare time, the lap is shortened by *early* writes. They count towards
+// the usual lap, but are dropped when the device does not take them at once, so they are never late
+// and no frame waits for them.
 #include "storage/journal/tail_scheduler.h"
 
 #include <cmath>
@@ -200,17 +199,6 @@ bool TailScheduler::may_request() const {
          (requests_ < requests_max && requested_bytes_ < pace_.piece_bytes());
 }
 
-/// During bursts, small buffers that are due wait until they add up to a burst, unless something
-/// waits for them or 1/16 of all are due. Their bytes are estimated: the due buffers are the
-/// oldest, which have about twice the mean size.
-bool TailScheduler::awaits_burst() const {
-  if (!writes_bursts() || is_urgent() || !large_.empty() || !is_written_before(write_before_))
-    return false;
-  const double part = writes_due_ / static_cast<double>(tails_.size() + 1);
-  return part < 2 * kLateLap &&
-         2 * part * static_cast<double>(memory_bytes_) < static_cast<double>(pace_.piece_bytes());
-}
-
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
   const bool needs_memory = is_memory_short() || writes_due_ >= 1;
   for (const JournalLog::ByFrame& tail : tails_) {
@@ -242,7 +230,7 @@ JournalLog* TailScheduler::next_early(std::uint64_t durable_frame) const {
   return nullptr;
 }
 
-void TailScheduler::request_write(JournalLog& log) {
+void TailScheduler::request_write(JournalLog& log, bool is_early) {
   ONCELOG_ASSERT(log.is_healthy());
   log.write_requested_ = true;
   ++requests_;
@@ -250,6 +238,7 @@ void TailScheduler::request_write(JournalLog& log) {
   requested_bytes_ += log.memory_bytes_;
   writes_due_ = std::max(writes_due_ - 1, 0.0);
   log.client()->write_tail();
+  if (log.is_healthy() && !is_draining_) log.client()->on_tail_requested(is_early);
 }
 
 void TailScheduler::run(std::uint64_t durable_frame) {
@@ -257,17 +246,16 @@ void TailScheduler::run(std::uint64_t durable_frame) {
     JournalLog* const log = next_early(durable_frame);
     if (log == nullptr) break;
     early_writes_ -= 1;
-    request_write(*log);
-    if (log->is_healthy()) log->client()->on_early_write();
+    request_write(*log, true);
   }
   // An early write that is about to start will also be the one that is due.
   const bool has_due = writes_due_ >= 1 + std::floor(early_writes_) || !large_.empty() ||
                        is_memory_short() || !is_written_before(write_before_);
-  if (!has_due || awaits_burst()) return;
+  if (!has_due) return;
   while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;
-    request_write(*log);
+    request_write(*log, false);
   }
 }
 

@@ -4,9 +4,9 @@
 // once. While appends are about to wait for the tails, they are written without waiting for the
 // device.
 //
-// BackgroundPace decides what is large. Under a heavy load, a fast device gets the tails in bursts
-// instead, so that most frames have it to themselves. A slower device with spare time gets them
-// early, which shortens a restart.
+// BackgroundPace decides what is large. Under a heavy load, a fast device gets the tails in
+// *bursts* instead: each is written whole, and with many logs it bypasses the scheduler. A slower
+// device with spare time gets them early, which shortens a restart.
 //
 // THREADS  the shard's driver only.
 #pragma once
@@ -118,10 +118,9 @@ class TailScheduler {
   int delaying_writes() const;
   bool is_memory_short() const;
   bool may_request() const;
-  bool awaits_burst() const;
   JournalLog* next_due(std::uint64_t durable_frame);
   JournalLog* next_early(std::uint64_t durable_frame) const;
-  void request_write(JournalLog& log);
+  void request_write(JournalLog& log, bool is_early);
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 

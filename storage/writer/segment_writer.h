@@ -109,8 +109,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     virtual std::shared_ptr<TailFile> on_roll_staged(Offset base) = 0;
     /// Runs `write` in the background, again if it may succeed then, and passes on its result.
     virtual void write_behind(std::function<Status()> write, std::function<void(Status)> done) = 0;
-    /// See `JournalClient::on_early_write`.
-    virtual void on_early_write() {}
+    /// See `JournalClient::on_tail_requested`.
+    virtual void on_tail_requested(bool /*is_early*/) {}
     /// A write, sync or roll failed; nothing more will be submitted. Called again if a sync that
     /// was in flight fails too.
     virtual void on_writer_failed(const Error& error) = 0;
@@ -183,7 +183,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void on_frame_failed(const LogMark& end) override;
   void on_frame_lost(const Error& cause) override;
   void write_tail() override;
-  void on_early_write() override { owner_.on_early_write(); }
+  void on_tail_requested(bool is_early) override { owner_.on_tail_requested(is_early); }
   void sync_file() override;
   bool sync_written() override;
   void on_shared_sync_begun() override { shared_sync_covers_ = sync_point(); }

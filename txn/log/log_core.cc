@@ -41,8 +41,9 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       writer_(context()),
       roller_(context(), derived_files_, sidecar_, writer_),
       appender_(context(), derived_files_, sidecar_, writer_, roller_, reader_,
-                [this] {
-                  if (CheckpointScheduler* const saves = checkpoints()) saves->save_with_tail();
+                [this](bool is_early) {
+                  if (CheckpointScheduler* const saves = checkpoints())
+                    saves->on_tail_requested(is_early);
                 }),
       preparer_(context(), derived_files_, writer_, appender_),
       checkpoint_scheduler_(context(), derived_files_, sidecar_, writer_),

@@ -20,6 +20,7 @@ class ScanLimiter {
   void tick(const LogRegistry& logs, std::int64_t appended_bytes);
 
  private:
+  std::int64_t early_target_bytes() const;
   void save_largest(const LogRegistry& logs);
 
   const std::int64_t target_bytes_min_;
@@ -27,6 +28,7 @@ class ScanLimiter {
   std::int64_t target_bytes_;
   std::int64_t unsaved_bytes_ = 0;  // including the tails in memory
   std::int64_t appended_bytes_ = 0;
+  std::int64_t log_count_ = 0;
   int ticks_ = 0;
 };
 

@@ -18,6 +18,7 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   replay_content_test.cc
   replay_cost_test.cc
   replay_memory_test.cc
+  save_with_tail_test.cc
   small_disk_test.cc
   small_transaction_test.cc
   space_budget_test.cc

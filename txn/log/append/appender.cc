@@ -101,7 +101,7 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 // NOLINTNEXTLINE(readability-function-size): one reference for each part that it uses.
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
                    LogWriter& writer, SegmentRoller& roller, const LogReader& reader,
-                   std::function<void()> on_early_write)
+                   std::function<void(bool is_early)> on_tail_requested)
     : is_internal_(is_internal_topic(log.metadata.name().topic)),
       env_(log.env),
       metadata_(log.metadata),
@@ -114,7 +114,7 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       roller_(roller),
       last_append_ns_(env_.clock->monotonic_ns()),  // or the work of idle logs would delay a start
       gate_(log.gate),
-      on_early_write_(std::move(on_early_write)),
+      on_tail_requested_(std::move(on_tail_requested)),
       duplicates_(log, writer, reader) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {

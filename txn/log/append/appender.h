@@ -41,7 +41,7 @@ class Appender final : public SegmentWriter::Owner {
  public:
   Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
            LogWriter& writer, SegmentRoller& roller, const LogReader& reader,
-           std::function<void()> on_early_write);
+           std::function<void(bool is_early)> on_tail_requested);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
   void load(SegmentWriter::End end, ProducerState producers);
@@ -102,7 +102,7 @@ class Appender final : public SegmentWriter::Owner {
   void write_behind(std::function<Status()> write, Done done) override {
     tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->tail_executor());
   }
-  void on_early_write() override { on_early_write_(); }
+  void on_tail_requested(bool is_early) override { on_tail_requested_(is_early); }
   void on_writer_failed(const Error& error) override;
 
  private:
@@ -138,7 +138,7 @@ class Appender final : public SegmentWriter::Owner {
   Leadership leadership_;
   RefusedSequences refused_{*env_.clock};
   LogGate& gate_;
-  const std::function<void()> on_early_write_;
+  const std::function<void(bool)> on_tail_requested_;
   DuplicateChecker duplicates_;
 };
 

@@ -104,11 +104,18 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   return std::min(next_ns, is_idle_due ? now + kSidecarRetryNs : last_append_ns + kSidecarIdleNs);
 }
 
+void CheckpointScheduler::on_tail_requested(bool is_early) {
+  if (is_early) save_early();
+  if (saves_with_next_tail_ && may_save()) save_sidecar({});
+}
+
+/// Saves the sidecar if that costs much less than the scan that it avoids.
+///
 /// Each save leaves an outdated checkpoint in the file, which a restart reads too. If those were
 /// allowed to pile up, they would soon cost more than the scan. So the file is replaced in time, at
 /// the rate of the idle logs' saves, because that takes several flushes. A file with many index
 /// entries is not worth that, and its log is left to `ScanLimiter`.
-void CheckpointScheduler::save_with_tail() {
+void CheckpointScheduler::save_early() {
   constexpr std::int64_t kScanBytesMin = 32 << 10;
   constexpr std::int64_t kFileBytesMax = 256 << 10;
   const std::int64_t unsaved = sidecar_.unsaved_bytes();
@@ -173,6 +180,7 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
 
 void CheckpointScheduler::save_sidecar(Done done) {
   const bool is_awaited = done != nullptr;
+  saves_with_next_tail_ = false;
   if (is_awaited) writer_.segment_writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.

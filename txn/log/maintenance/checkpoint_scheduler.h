@@ -38,9 +38,11 @@ class CheckpointScheduler {
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
   /// waits for those of other logs.
   void save_sidecar(Done done);
-  /// The device has spare time, and the log's tail is being written. Saves the sidecar if that
-  /// costs much less than the scan that it avoids.
-  void save_with_tail();
+  /// Has the sidecar saved when the journal next writes the log's tail, unless that is done
+  /// earlier.
+  void save_with_next_tail() { saves_with_next_tail_ = true; }
+  /// The log's tail is being written. `is_early`: the device has spare time.
+  void on_tail_requested(bool is_early);
   /// See `DerivedFileWriter::save_sidecar_at_open`.
   Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write);
 
@@ -65,6 +67,7 @@ class CheckpointScheduler {
  private:
   /// After a failure, BackgroundTasks decides when the next save starts.
   bool may_save() const { return !background_.is_failing(BackgroundTask::kCheckpoint); }
+  void save_early();
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
   std::int64_t estimate_save_bytes() const;
   bool is_save_worthwhile(std::int64_t scan_bytes) const;
@@ -81,6 +84,7 @@ class CheckpointScheduler {
   std::optional<std::int64_t> unsynced_since_ns_;
   std::int64_t last_high_watermark_save_ns_ = 0;
   int running_saves_ = 0;
+  bool saves_with_next_tail_ = false;
 };
 
 }  // namespace oncelog
