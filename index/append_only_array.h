@@ -13,6 +13,7 @@
 #include <span>
 
 #include "storage/base/assert.h"
+#include "storage/base/cache_line.h"
 
 namespace oncelog {
 
@@ -62,6 +63,8 @@ class AppendOnlyArray {
 
   /// For the writer. Unlike `[]`, it reads no chunk. REQUIRES: !empty()
   const T& back() const { return back_; }
+
+  void prefetch_end() const { prefetch_lines<1>(free_.data()); }
 
   void push_back(const T& value) {
     const std::size_t i = size_.load(std::memory_order_relaxed);

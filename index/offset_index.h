@@ -49,6 +49,7 @@ class OffsetIndex {
   /// REQUIRES: the index is not full, `offset` is in [base, base + 2^31-1], `position` is in [0,
   /// 2^31-1], and both are greater than in the last entry.
   void append(Offset offset, std::int64_t position);
+  void prefetch_end() const { entries_.prefetch_end(); }
 
   /// The entry with the greatest offset <= target; {base, 0} when there is none.
   OffsetIndexEntry lookup(Offset target) const;

@@ -214,8 +214,8 @@ class ProducerState {
   ProducerStateOptions options_;
   ProducerTable producers_;
   std::unordered_map<ProducerId, Verification> verifications_;
-  std::set<ProducerId> dropped_txns_;  // until the next transactional batch or marker
   OngoingTxns txns_;
+  std::set<ProducerId> dropped_txns_;  // until the next transactional batch or marker
   std::uint64_t evicted_count_ = 0;
   std::size_t next_evict_bucket_ = 0;
   /// If the last attempt found no producer to evict, the table size at which to try again.

@@ -100,6 +100,8 @@ class ProducerTable {
   }
   /// Prefetches the cache lines that `find` will read.
   void prefetch(ProducerId id) const;
+  /// Prefetches what `prefetch` reads in a table of one bucket.
+  void prefetch_buckets() const { __builtin_prefetch(buckets_.data()); }
   /// Returns the producer, creating it if needed. Valid until the next `insert` or `erase`.
   /// REQUIRES: id >= 0
   KnownProducer& insert(ProducerId id);

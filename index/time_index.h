@@ -47,6 +47,7 @@ class TimeIndex {
   /// Appends an entry if the timestamp is above the last entry's and there is room. With `closing`,
   /// it may use the reserved slot. REQUIRES: `offset` is not below the last entry's.
   void maybe_append(TimestampMs timestamp, Offset offset, bool closing = false);
+  void prefetch_end() const { entries_.prefetch_end(); }
 
   /// The entry with the greatest timestamp <= target; (-1, base) when there is none.
   TimeIndexEntry lookup(TimestampMs target) const;

@@ -15,4 +15,24 @@ template <std::size_t kLines>
     __builtin_prefetch(static_cast<const char*>(first) + i * kCacheLineBytes);
 }
 
+/// Calls `run(i)` for each `i` below `count`, in order. Some elements earlier, it calls
+/// `prefetch(i, step)` for each step below `kSteps`. A step may read what the previous one has
+/// prefetched, and so follow a pointer without waiting for memory.
+///
+/// A prefetch that misses the TLB stalls the CPU, but adjacent ones stall together. So each step is
+/// made for a group of `kGroup` elements at once.
+template <int kSteps, std::size_t kGroup, class Prefetch, class Run>
+void run_prefetched(std::size_t count, const Prefetch& prefetch, const Run& run) {
+  if (count <= 1) return count == 1 ? run(0) : void();
+  for (std::size_t newest = 0; newest < count + kSteps * kGroup; newest += kGroup) {
+    std::size_t first = newest;  // wraps around while the first group has not reached a step
+    for (int step = 0; step < kSteps; ++step, first -= kGroup) {
+      for (std::size_t i = first; i < count && i < first + kGroup; ++i)
+        prefetch(i, step);
+    }
+    for (std::size_t i = first; i < count && i < first + kGroup; ++i)
+      run(i);
+  }
+}
+
 }  // namespace oncelog

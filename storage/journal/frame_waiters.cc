@@ -24,12 +24,19 @@ FrameWaiters::Waiter FrameWaiters::take_next() {
   return next;
 }
 
+/// The thread has slept since it last used these logs, so they may have left the cache again.
 void FrameWaiters::on_durable(std::uint64_t frame) {
+  const auto client_at = [this](std::size_t i) {
+    return i < waiting_.size() && waiting_[i].log != nullptr ? waiting_[i].log->client() : nullptr;
+  };
+  for (std::size_t i = 1; i < waiting_.size() && waiting_[i].frame <= frame; ++i) {
+    if (waiting_[i].log != nullptr) prefetch_lines<2>(waiting_[i].log);
+  }
   while (!waiting_.empty() && waiting_.front().frame <= frame) {
     const Waiter waiter = take_next();
-    if (!waiting_.empty() && waiting_[0].log != nullptr)
-      prefetch_lines<6>(waiting_[0].log->client());
-    if (waiting_.size() > 1 && waiting_[1].log != nullptr) prefetch_lines<2>(waiting_[1].log);
+    if (const JournalClient* const client = client_at(2)) prefetch_lines<1>(client);
+    if (const JournalClient* const client = client_at(1)) client->prefetch_for_frame(0);
+    if (const JournalClient* const client = client_at(0)) client->prefetch_for_frame(1);
     if (waiter.log == nullptr) pass_fence({});
     if (waiter.log != nullptr) waiter.log->client()->on_frame_durable(waiter.end);
   }

@@ -46,6 +46,8 @@ class JournalClient {
   JournalClient& operator=(const JournalClient&) = delete;
   virtual ~JournalClient() = default;
 
+  /// Starts loading what `on_frame_durable` uses. Step 1 may read what step 0 has loaded.
+  virtual void prefetch_for_frame(int /*step*/) const {}
   // Each `FrameQueue::add` or `follow` ends with one of the next three calls, in order.
   virtual void on_frame_durable(const LogMark& end) = 0;
   /// The log must write its batches up to `end` to its segments, and sync them.

@@ -64,6 +64,7 @@
 #include <span>
 
 #include "storage/base/assert.h"
+#include "storage/base/cache_line.h"
 #include "storage/base/tick.h"
 #include "storage/io/os_error.h"
 #include "storage/journal/journal_writer.h"
@@ -86,6 +87,9 @@ constexpr std::uint8_t kStreamSyncs = 4;
 /// then starts the I/O first, so that the disk works during the indexing.
 constexpr std::size_t kManyAppends = 16;
 constexpr std::int64_t kLongFrameBytes = 32 << 10;
+
+/// Their prefetches of one step about fill the CPU's buffers for cache misses.
+constexpr std::size_t kPrefetchedLogs = 8;
 
 constexpr std::size_t kCrowdedLogs = 32;
 constexpr std::int64_t kCrowdedSyncsReported = 10'000;
@@ -112,8 +116,6 @@ void SegmentWriter::enqueue_write(QueuedWrite& write) {
 
 void SegmentWriter::want_round(bool is_after_callbacks) {
   using Start = CommitPipeline::Start;
-  if (tail_) prefetch_lines<1>(tail_.get());
-  if (journal_log_ != nullptr) prefetch_lines<2>(journal_log_);
   if (!is_stopped())
     pipeline_->add(*this, is_after_callbacks ? Start::kAfterCallbacks : Start::kNow);
 }
@@ -154,18 +156,34 @@ void CommitPipeline::run_round() {
     is_disk_busy_ = false;
   }
   if (journal_ != nullptr) journal_->begin_round();
-  for (SegmentWriter* const log : round_) {
-    if (log == nullptr) continue;
-    log->is_waiting_ = false;
-    commit(*log);
-  }
+  commit_round();
   is_journal_full_ = false;
   if (journal_ != nullptr) write_frame();
-  for (SegmentWriter* const log : round_) {
-    if (log != nullptr) log->index_staged();
-  }
+  index_round();
   round_.clear();
   if (journal_ != nullptr) journal_->end_round();
+}
+
+void CommitPipeline::commit_round() {
+  const auto prefetch = [this](std::size_t i, int step) {
+    if (round_[i] != nullptr) round_[i]->prefetch_staging(step);
+  };
+  run_prefetched<2, kPrefetchedLogs>(round_.size(), prefetch, [this](std::size_t i) {
+    if (round_[i] == nullptr) return;
+    round_[i]->is_waiting_ = false;
+    commit(*round_[i]);
+  });
+}
+
+/// The frame does not need the indexes, so they are updated while it is written.
+void CommitPipeline::index_round() {
+  const auto prefetch = [this](std::size_t i, int step) {
+    const SegmentWriter* const log = round_[i];
+    if (log != nullptr && log->has_unindexed_staged_) log->owner_.prefetch_indexing(step);
+  };
+  run_prefetched<3, kPrefetchedLogs>(round_.size(), prefetch, [this](std::size_t i) {
+    if (round_[i] != nullptr) round_[i]->index_staged();
+  });
 }
 
 std::int64_t CommitPipeline::saving_of_direct(std::int64_t group_bytes) const {
@@ -295,6 +313,13 @@ SegmentWriter::Group SegmentWriter::take_group(std::int64_t bytes_max) {
 
 // ---- 3 write: to the journal
 
+void SegmentWriter::prefetch_staging(int step) const {
+  if (journal_log_ == nullptr) return;
+  if (step == 1) return tail_->prefetch_end();
+  prefetch_lines<1>(tail_.get());
+  prefetch_lines<2>(journal_log_);
+}
+
 /// Returns whether the next item can follow at once.
 bool SegmentWriter::stage_group() {
   // If an earlier direct write is unsynced, a crash could leave a gap before this group's entry. So
@@ -305,7 +330,6 @@ bool SegmentWriter::stage_group() {
   }
   const Group group = take_group(std::min(next_entry_bytes(), options_.group_bytes_max));
   if (group.count == 0) return false;
-  tail_->prefetch_end();
   JournalEntry entry;
   if (is_rolling() && position_ == 0) entry.kind = JournalEntry::Kind::kNewSegment;
   entry.end_offset = submitted_.offset;
@@ -475,8 +499,13 @@ void SegmentWriter::finish_sync(const Status& status) {
 
 // ---- 5 acknowledge
 
+void SegmentWriter::prefetch_for_frame(int step) const {
+  if (step == 1) return owner_.prefetch_progress();
+  prefetch();
+  prefetch_lines<2>(&owner_);
+}
+
 void SegmentWriter::on_frame_durable(const LogMark& end) {
-  owner_.prefetch();
   // Advance the ends even if the log has failed since it staged these batches. Other entries of the
   // frame, such as a transaction's decision, may depend on them.
   durable_bytes_ = std::max(durable_bytes_, end.bytes);

@@ -65,6 +65,8 @@ class CommitPipeline {
     int ticks = 0;
   };
 
+  void commit_round();
+  void index_round();
   void advance_gathering(std::int64_t synced_bytes);
   std::int64_t saving_of_direct(std::int64_t group_bytes) const;
   void gather(std::int64_t saved_bytes);

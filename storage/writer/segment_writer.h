@@ -100,8 +100,10 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     /// An operation completed: the watermarks may have advanced or, after a failure, less I/O is in
     /// flight.
     virtual void on_progress() = 0;
-    /// Starts loading the state that `on_progress` uses.
-    virtual void prefetch() const = 0;
+    /// Starts loading what `on_writes_done` uses, in the steps 0 to 2 of `run_prefetched`.
+    virtual void prefetch_indexing(int /*step*/) const {}
+    /// Starts loading what `on_progress` uses.
+    virtual void prefetch_progress() const {}
     /// The queue reached a roll: create the file of `base` durably, then call `roll_done`.
     virtual void on_roll_needed(Offset base) = 0;
     /// The queue reached a roll that is deferred: make the segment active without a file, and
@@ -179,6 +181,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     if (pending_frames_ > 0) journal_->want_entries_of(*journal_log_);
   }
 
+  void prefetch_for_frame(int step) const override;
   void on_frame_durable(const LogMark& end) override;
   void on_frame_failed(const LogMark& end) override;
   void on_frame_lost(const Error& cause) override;
@@ -204,6 +207,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void set_options(const Options& options);
   [[gnu::always_inline]] void prefetch() const { prefetch_lines<6>(this); }
   AppendList& appends() { return appends_; }
+  const AppendList& appends() const { return appends_; }
   const Watermarks& watermarks() const { return watermarks_; }
   std::int64_t queued_bytes() const { return queued_bytes_; }
   /// The bytes that are staged or being written, and so not yet in a segment file.
@@ -280,6 +284,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
 
   // commit_pipeline.cc
   void want_round(bool is_after_callbacks);
+  void prefetch_staging(int step) const;
   std::int64_t next_entry_bytes() const;
   Group take_group(std::int64_t bytes_max);
   bool stage_group();

@@ -5,6 +5,7 @@
 
 #include "recovery/apply/writable_segment.h"
 #include "storage/base/assert.h"
+#include "txn/log/append/append_validation.h"
 #include "txn/log/append/log_journal.h"
 #include "txn/log/log_description.h"
 #include "txn/log/remote/kafka_history.h"
@@ -19,12 +20,12 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                  const LogOptions& options)
     : io_(env.io),
       cache_(env.cache),
+      route_(*env.shard),
       env_(std::move(env)),
-      metadata_(std::move(name), std::move(directory), options),
-      route_(*env_.shard),
-      lifecycle_(metadata_, [this] { tasks_.start(reloader_.recover()); }),
-      timer_(env_, [this] { return tick(); }),
-      tasks_(env_, timer_, [this] { return writer_.drain(); }),
+      metadata_(hot_, std::move(name), std::move(directory), options, env_.settings_user),
+      lifecycle_(hot_, metadata_, [this] { tasks_.start(reloader_.recover()); }),
+      timer_(hot_, env_, [this] { return tick(); }),
+      tasks_(hot_, env_, timer_, [this] { return writer_.drain(); }),
       gate_(lifecycle_),
       background_(env_, metadata_, lifecycle_, tasks_),
       damage_([this](std::string message) {
@@ -121,6 +122,32 @@ Status LogCore::install(LoadedLog loaded) {
   if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)
     damage_.on_read_error("recovery", fault->error, fault->unconfirmed_end);
   return {};
+}
+
+Status LogCore::validate(Buffer&& bytes, AppendOp& op) {
+  op.bytes = std::move(bytes);
+  const ValidationRules rules = validation_rules_for(op, hot_, shard().metrics().clock());
+  Status valid = hot_.is_internal_topic && op.options.origin == AppendOrigin::kClient
+                     ? validate_internal(op, rules, name(), internal_partitions_)
+                     : validate_or_defer(op, rules);
+  if (!valid.ok()) note_refusal(op, valid.error());
+  return valid;
+}
+
+void LogCore::prefetch(const AppendOp& op, int step) {
+  if (step == 0) {
+    prefetch_lines<2>(&hot_.is_durable);
+    prefetch_lines<1>(&env_);
+    prefetch_lines<4>(&writer_);
+    prefetch_lines<2>(&roller_);
+    prefetch_lines<2>(&appender_);
+    prefetch_lines<1>(&preparer_);
+    return writer_.segment_writer().prefetch();
+  }
+  if (op.input.batches.empty() || !op.input.batches.front().header.has_producer()) return;
+  const ProducerTable& producers = writer_.producers().producers();
+  step == 1 ? producers.prefetch_buckets()
+            : producers.prefetch(op.input.batches.front().header.producer_id);
 }
 
 void LogCore::on_copy_changed() {
@@ -275,7 +302,7 @@ LogPosition LogCore::accepted_position() const {
 }
 
 SegmentWriter* LogCore::stage_appends() {
-  const bool is_staged = lifecycle_.is_clear() && preparer_.is_idle() && !appender_.has_waiting() &&
+  const bool is_staged = hot_.is_clear() && preparer_.is_idle() && !appender_.has_waiting() &&
                          writer_.segment_writer().stage_queued();
   return is_staged ? &writer_.segment_writer() : nullptr;
 }
@@ -287,8 +314,7 @@ bool LogCore::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
       bytes > metadata_.options().message_bytes_max)
     return false;
   const AppendPlacer::Incoming incoming{bytes, accepted_end(), env_.clock->wall_ms() + kMarginMs};
-  return !roller_.placer().roll_needed(incoming, metadata_.options(), env_.settings_user,
-                                       *env_.clock) &&
+  return !roller_.placer().roll_needed(incoming, hot_.roll, *env_.clock) &&
          writer->can_stage(bytes, others_bytes);
 }
 

@@ -57,6 +57,7 @@
 #include "txn/log/segment/read_view.h"
 #include "txn/log/segment/segment_set.h"
 #include "txn/log/state/background_tasks.h"
+#include "txn/log/state/hot_state.h"
 #include "txn/log/state/log_context.h"
 #include "txn/log/state/log_environment.h"
 #include "txn/log/state/log_gate.h"
@@ -84,7 +85,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   const TopicPartition& name() const { return metadata_.name(); }
   const std::string& directory() const { return metadata_.directory(); }
   /// Sends calls to the log's shard. Use it for the functions that only the driver may call.
-  ShardRoute& route() const { return *env_.route; }
+  ShardRoute& route() const { return route_; }
   Shard& shard() const { return route_.shard(); }
   const ReadView& view() const { return segments_.view(); }
   LogOptions options() const { return metadata_.copy_options(); }
@@ -103,7 +104,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Whether a long poll for `offset` would be ready at once.
   bool is_readable(Offset offset, Isolation isolation) const;
   /// For a log of an internal topic: the partition count that its coordinator uses.
-  void set_internal_partitions(std::int32_t count) { appender_.set_internal_partitions(count); }
+  void set_internal_partitions(std::int32_t count) { internal_partitions_ = count; }
   LogShrinker& shrinker() { return shrinker_; }
   const LogShrinker& shrinker() const { return shrinker_; }
   SettingsWriter& settings() { return settings_; }
@@ -118,29 +119,14 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void notify(StoreEvent::Kind kind, std::string message) const {
     env_.notify(kind, name(), std::move(message));
   }
+  /// Starts loading what `validate` and a post to the log's shard use.
   [[gnu::always_inline]] void prefetch_for_caller() const {
-    prefetch_lines<5>(&metadata_);
-    prefetch_lines<1>(&env_);
-    prefetch_lines<1>(&appender_);
+    prefetch_lines<3>(&hot_);
     prefetch_lines<1>(&route_);
-    prefetch_lines<1>(reinterpret_cast<const std::byte*>(this) - 1);  // make_shared's counts
-  }
-  [[gnu::always_inline]] void prefetch_for_driver() const {
-    prefetch_lines<2>(&segments_);
-    prefetch_lines<5>(&writer_);
-    prefetch_lines<2>(&roller_);
-    prefetch_lines<3>(&appender_);
-    prefetch_lines<1>(&lifecycle_);
-    prefetch_lines<1>(&tasks_);
-    prefetch_lines<1>(&sidecar_);
+    prefetch_lines<1>(reinterpret_cast<const std::byte*>(this) - 1);  // its reference counts
   }
   /// Moves `bytes` into `op`, and checks them under its options.
-  Status validate(Buffer&& bytes, AppendOp& op) {
-    op.bytes = std::move(bytes);
-    Status valid = appender_.validate(op);
-    if (!valid.ok()) note_refusal(op, valid.error());
-    return valid;
-  }
+  Status validate(Buffer&& bytes, AppendOp& op);
   /// For an append that fails before it reaches `append`. See RefusedSequences.
   void note_refusal(const AppendOp& op, const Error& error) { appender_.note_refusal(op, error); }
   void note_refusal(const BatchHeader& header) { appender_.refused().add(header); }
@@ -188,13 +174,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
 
   // ---- appends and replication
-  [[gnu::always_inline]] void prefetch_parts() {
-    writer_.segment_writer().prefetch();
-    segments_.active_segment().prefetch();
-    roller_.prefetch_index_pointers();
-  }
+  /// Starts loading what `append` uses, in the steps of a Prefetcher.
+  void prefetch(const AppendOp& op, int step);
   void append(AppendOp& op) {
-    lifecycle_.is_clear() && !preparer_.wants(op) ? appender_.append(op) : preparer_.add(op);
+    hot_.is_clear() && !preparer_.wants(op) ? appender_.append(op) : preparer_.add(op);
   }
   void flush(Done done) { writer_.flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
@@ -318,7 +301,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
 
  private:
   LogContext context() {
-    return {env_, metadata_, lifecycle_, tasks_, segments_, gate_, damage_, background_};
+    return {hot_, env_, metadata_, lifecycle_, tasks_, segments_, gate_, damage_, background_};
   }
   FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
@@ -345,13 +328,14 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   // destructor.
   const std::shared_ptr<Io> io_;
   const std::shared_ptr<SegmentCache> cache_;
-  // Each part keeps what an append uses at its start, or at its end next to the following part's.
-  // bench/append_counts.sh counts the cache lines.
-  alignas(kCacheLineBytes) SegmentSet segments_;
+  mutable ShardRoute route_;
+  HotState hot_;
+  // A part that appends use starts a cache line, and has the members that they use first.
+  // bench/append_counts.sh counts the lines.
   alignas(kCacheLineBytes)
       LogEnvironment env_;  // constant except for the placement, which only the driver uses
-  alignas(kCacheLineBytes) LogMetadata metadata_;
-  ShardRoute route_;
+  alignas(kCacheLineBytes) SegmentSet segments_;
+  LogMetadata metadata_;
   LogLifecycle lifecycle_;
   LogTimer timer_;
   LogTasks tasks_;
@@ -364,8 +348,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   SettingsWriter settings_;
   alignas(kCacheLineBytes) LogWriter writer_;
   alignas(kCacheLineBytes) SegmentRoller roller_;
-  Appender appender_;
-  AppendPreparer preparer_;
+  alignas(kCacheLineBytes) Appender appender_;
+  alignas(kCacheLineBytes) AppendPreparer preparer_;
   CheckpointScheduler checkpoint_scheduler_;
   ManifestCopy copy_;
   TieredReader tiers_;
@@ -378,6 +362,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   ReloadWatchers reload_watchers_;
   std::atomic<std::uint64_t> loads_{0};
   std::atomic<WaitId> last_wait_id_{0};
+  std::atomic<std::int32_t> internal_partitions_{0};  // 0 until a coordinator loads the log
   bool loaded_clean_ = false;
   bool closed_clean_ = false;
 };

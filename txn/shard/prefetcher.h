@@ -8,10 +8,10 @@ namespace oncelog {
 
 class Prefetcher {
  public:
-  /// Starts loading the object that the message is for, without reading it.
-  virtual void prefetch_target() const = 0;
-  /// A little later: starts loading what that object points to.
-  virtual void prefetch_parts() const = 0;
+  static constexpr int kSteps = 3;
+
+  /// Step 0 starts loading the object that the message is for. See `run_prefetched`.
+  virtual void prefetch(int step) const = 0;
 
  protected:
   Prefetcher() = default;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/cache_line.h"
 #include "storage/io/background_thread.h"
 #include "storage/io/ring_avoidance.h"
 #include "txn/shard/shard_interleaver.h"
@@ -412,15 +413,11 @@ std::size_t Shard::run_messages() {
     mailbox_size_ = 0;
   }
   const std::size_t count = running_.size();
-  constexpr std::size_t kLead = 2;  // messages, which take about as long as a load from memory
-  const auto prefetcher_at = [&](std::size_t i) {
-    return i < count ? running_[i].prefetcher : nullptr;
+  const auto prefetch = [this](std::size_t i, int step) {
+    if (const Prefetcher* const state = running_[i].prefetcher) state->prefetch(step);
   };
-  for (std::size_t i = 0; i < count; ++i) {
-    if (const Prefetcher* const far = prefetcher_at(i + 2 * kLead)) far->prefetch_target();
-    if (const Prefetcher* const near = prefetcher_at(i + kLead)) near->prefetch_parts();
-    running_[i].run();
-  }
+  run_prefetched<Prefetcher::kSteps, 2>(count, prefetch,
+                                        [this](std::size_t i) { running_[i].run(); });
   running_.clear();
   return count;
 }

@@ -104,8 +104,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback, private Pr
   }
 
  private:
-  void prefetch_target() const override { log_->prefetch_for_driver(); }
-  void prefetch_parts() const override { log_->prefetch_parts(); }
+  void prefetch(int step) const override { log_->prefetch(*this, step); }
   Result<AppendResult> take_outcome() {
     return failure_ ? Result<AppendResult>(std::move(failure_)) : result;
   }

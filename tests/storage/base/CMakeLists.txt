@@ -1,1 +1,1 @@
-oncelog_add_tests(oncelog_base_tests unit result_test.cc)
+oncelog_add_tests(oncelog_base_tests unit cache_line_test.cc result_test.cc)

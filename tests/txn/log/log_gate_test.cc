@@ -31,8 +31,9 @@ struct Gate : ::testing::Test {
     gate.pass(operation, [this, name] { order += name; });
   }
 
-  LogMetadata metadata{{"t", 0}, "data/t-0", LogOptions{}};
-  LogLifecycle lifecycle{metadata, [this] { enter(Op::kReload, reload); }};
+  HotState hot;
+  LogMetadata metadata{hot, {"t", 0}, "data/t-0", LogOptions{}, SettingsUser::kLibrary};
+  LogLifecycle lifecycle{hot, metadata, [this] { enter(Op::kReload, reload); }};
   LogGate gate{lifecycle};
   std::string order;
   Admission reload;
@@ -47,14 +48,14 @@ TEST_F(Gate, KeepsCallsInOrderAroundATruncation) {
   pass(Op::kAppend, 'c');
   pass(Op::kRoleChange, 'd');
   EXPECT_EQ(order, "");
-  EXPECT_FALSE(lifecycle.is_clear());
+  EXPECT_FALSE(hot.is_clear());
 
   validation.reset();
   EXPECT_EQ(order, "ab");
   ASSERT_TRUE(truncation);
   truncation.reset();
   EXPECT_EQ(order, "abcd");
-  EXPECT_TRUE(lifecycle.is_clear());
+  EXPECT_TRUE(hot.is_clear());
 }
 
 TEST_F(Gate, LetsStepsAndReloadsPassACloseThatWaitsForTheirOperation) {

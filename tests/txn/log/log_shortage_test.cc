@@ -302,7 +302,6 @@ TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
     void write_behind(std::function<Status()> write, std::function<void(Status)> done) override {
       done(write());
     }
-    void prefetch() const override {}
     void on_progress() override {}
     void on_roll_needed(Offset /*base*/) override {}
     void on_writer_failed(const Error& error) override { errnos.push_back(error.sys_errno); }

@@ -42,15 +42,16 @@ AppendPlacer placer_at(std::int64_t size) {
 TEST(AppendPlacer, RollsAtTheLargestSegmentSizeH065) {
   LogOptions options;
   options.segment_bytes = kSegmentBytesMax;
+  const RollRules rules = roll_rules(options, SettingsUser::kLibrary);
   SimClock clock;
   const AppendPlacer nearly_full = placer_at(kSegmentBytesMax - 100);
   AppendPlacer::Incoming fits{100, 10, SimClock::kStartMs};
   AppendPlacer::Incoming too_long{101, 10, SimClock::kStartMs};
   AppendPlacer::Incoming huge{kSegmentBytesMax, 10, SimClock::kStartMs};
 
-  EXPECT_FALSE(nearly_full.roll_needed(fits, options, SettingsUser::kLibrary, clock));
-  EXPECT_TRUE(nearly_full.roll_needed(too_long, options, SettingsUser::kLibrary, clock));
-  EXPECT_TRUE(nearly_full.roll_needed(huge, options, SettingsUser::kLibrary, clock));
+  EXPECT_FALSE(nearly_full.roll_needed(fits, rules, clock));
+  EXPECT_TRUE(nearly_full.roll_needed(too_long, rules, clock));
+  EXPECT_TRUE(nearly_full.roll_needed(huge, rules, clock));
 }
 
 // H-076: the first acknowledgement in a new segment depends on its name being durable. The strict

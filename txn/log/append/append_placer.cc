@@ -33,14 +33,12 @@ AppendPlacer::AppendPlacer(const SidecarSegment& summary, const SegmentIndexes& 
       offset_capacity_(indexes.offset->capacity()),
       time_capacity_(indexes.time->capacity()) {}
 
-bool AppendPlacer::roll_needed(const Incoming& incoming, const LogOptions& options,
-                               SettingsUser user, Clock& clock) const {
-  if (size_ > options.segment_bytes - incoming.bytes) return true;
+bool AppendPlacer::roll_needed(const Incoming& incoming, const RollRules& rules,
+                               Clock& clock) const {
+  if (size_ > rules.segment_bytes - incoming.bytes) return true;
   if (size_ > kSegmentBytesMax - incoming.bytes) return true;
   if (size_ > 0) {
-    const std::int64_t roll_ms = roll_time_ms(options, user);
-    const std::int64_t limit_ms =
-        roll_ms - jitter_of(base_offset_, std::min(options.segment_jitter_ms, roll_ms));
+    const std::int64_t limit_ms = rules.roll_ms - jitter_of(base_offset_, rules.jitter_ms);
     // Clamp a negative timestamp, which cannot cause a roll, so that the difference cannot
     // overflow.
     const std::int64_t waited_ms =
@@ -57,7 +55,8 @@ bool AppendPlacer::roll_needed(const Incoming& incoming, const LogOptions& optio
 bool AppendPlacer::place(const BatchHeader& header, std::int64_t index_interval_bytes) {
   if (size_ == 0) first_timestamp_ = header.max_timestamp;
   max_timestamp_ = std::max(max_timestamp_, header.max_timestamp);
-  const bool indexed = is_entry_due(index_interval_bytes);
+  const bool indexed =
+      bytes_since_index_ > index_interval_bytes && offset_entries_ < offset_capacity_;
   if (indexed) {
     ++offset_entries_;
     if (max_timestamp_ > time_last_ && time_entries_ + 1 < time_capacity_) {

@@ -12,7 +12,6 @@
 
 #include "oncelog/batch_header.h"
 #include "oncelog/io.h"
-#include "oncelog/log_options.h"
 #include "oncelog/types.h"
 
 #include "index/sidecar.h"
@@ -34,16 +33,11 @@ class AppendPlacer {
   };
   /// Whether a new segment has to begin before `incoming` is placed.
   /// Reads the clock only for a segment whose first batch has no timestamp.
-  bool roll_needed(const Incoming& incoming, const LogOptions& options, SettingsUser user,
-                   Clock& clock) const;
+  bool roll_needed(const Incoming& incoming, const RollRules& rules, Clock& clock) const;
 
   /// Accounts for one batch. Returns true if it gets an offset index entry, in which case it may
   /// get a time index entry too.
   bool place(const BatchHeader& header, std::int64_t index_interval_bytes);
-
-  bool is_entry_due(std::int64_t index_interval_bytes) const {
-    return bytes_since_index_ > index_interval_bytes && offset_entries_ < offset_capacity_;
-  }
 
   Offset base_offset() const { return base_offset_; }
   std::int64_t size() const { return size_; }

@@ -6,6 +6,7 @@
 
 #include "oncelog/verify.h"
 
+#include "txn/log/append/append_validation.h"
 #include "txn/log/state/codec_workers.h"
 
 namespace oncelog {
@@ -73,7 +74,7 @@ void AppendPreparer::start_validation() {
 
 /// On a worker.
 void AppendPreparer::validate(Step& step) const {
-  ValidationRules rules = appender_.rules_for(*step.op);
+  ValidationRules rules = validation_rules_for(*step.op, log_.hot, *log_.env.clock);
   const bool is_capped =
       !step.is_large && rules.limits.batch_bytes_max > CodecWorkers::kOrdinaryBytesMax;
   if (is_capped) rules.limits.batch_bytes_max = CodecWorkers::kOrdinaryBytesMax;

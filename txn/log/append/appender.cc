@@ -1,6 +1,6 @@
 // The append path has these steps:
 //
-//   1 validate     structure, CRC, records, recompression   validate, on the caller's thread
+//   1 validate     structure, CRC, records, recompression   LogCore::validate, by the caller
 //   2 assign       offsets and leader epoch                 assign_offsets
 //   3 check        producer epoch, sequence, transaction    ProducerState::check
 //   4 enqueue      roll if needed, queue the bytes          store_accepted
@@ -33,7 +33,6 @@
 #include "storage/format/batch_header.h"
 #include "storage/io/shortage.h"
 #include "txn/log/append/linked_io.h"
-#include "txn/records/internal_records.h"
 
 namespace oncelog {
 namespace {
@@ -102,17 +101,17 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
                    LogWriter& writer, SegmentRoller& roller, const LogReader& reader,
                    std::function<void(bool is_early)> on_tail_requested)
-    : is_internal_(is_internal_topic(log.metadata.name().topic)),
+    : hot_(log.hot),
       env_(log.env),
-      metadata_(log.metadata),
-      lifecycle_(log.lifecycle),
-      tasks_(log.tasks),
       segments_(log.segments),
       derived_files_(derived_files),
       sidecar_(sidecar),
       writer_(writer),
       roller_(roller),
       last_append_ns_(env_.clock->monotonic_ns()),  // or the work of idle logs would delay a start
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
       gate_(log.gate),
       on_tail_requested_(std::move(on_tail_requested)),
       duplicates_(log, writer, reader) {}
@@ -130,9 +129,8 @@ void Appender::load(SegmentWriter::End end, ProducerState producers) {
         std::move(work), [self = tasks_.keep_alive(), then = std::move(then)] { then(); },
         tasks_.executor_for(&env_.maintenance->flush_executor()));
   };
-  auto writer = std::make_unique<SegmentWriter>(*this, *env_.pipeline, submit, run_in_background,
-                                                writer_options(), std::move(end));
-  writer_.load(std::move(writer), std::move(producers));
+  writer_.load(std::move(producers), *this, *env_.pipeline, submit, run_in_background,
+               writer_options(), std::move(end));
   roller_.load();
 }
 
@@ -149,36 +147,11 @@ SegmentWriter::Options Appender::writer_options() const {
   return options;
 }
 
-ValidationRules Appender::rules_for(const AppendOp& op) const {
-  ValidationRules rules = metadata_.validation_rules();
-  rules.origin = op.options.origin;
-  // The leader may have accepted a batch before segment.bytes was lowered.
-  if (rules.origin == AppendOrigin::kReplica) rules.segment_bytes_max = kSegmentBytesMax;
-  if (op.limit == BatchLimit::kNone)
-    rules.message_bytes_max = rules.segment_bytes_max = kSegmentBytesMax;
-  if (!op.checks_timestamps)
-    rules.timestamp_before_max_ms = rules.timestamp_after_max_ms = kUnlimited;
-  rules.now_ms = env_.clock->wall_ms();
-  return rules;
-}
-
-Status Appender::validate(AppendOp& op) const {
-  const ValidationRules rules = rules_for(op);
-  if (is_internal_ && op.options.origin == AppendOrigin::kClient) {
-    ONCELOG_TRY(validate_append(op.bytes, rules, op.input));
-    ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(op.bytes.bytes()));
-    return check_internal_batch(metadata_.name(), batch, internal_partitions_);
-  }
-  op.needs_validation =
-      op.options.validate_in_background && is_costly_to_validate(op.bytes.bytes(), rules);
-  return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
-}
-
 void Appender::append(AppendOp& op) {
-  if (!lifecycle_.is_writable_now()) return admit(op);
+  if (!hot_.is_writable_now()) return admit(op);
   const bool has_room = writer_.segment_writer().queued_bytes() == 0 && waiting_.empty() &&
                         !env_.data_dir->reserve().is_full() && env_.data_dir->format().is_stored();
-  has_room && !tasks_.is_linked() ? accept(op) : admit(op);
+  has_room && !hot_.is_linked ? accept(op) : admit(op);
 }
 
 /// Of the appends that wait for their write; 0 if there are none.
@@ -253,7 +226,7 @@ void Appender::refuse(AppendOp& op, Error error) {
 /// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
 Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
   const Offset log_end = writer_.ends().accepted_end();
-  const LeaderEpoch current = metadata_.latest_epoch();
+  const LeaderEpoch current = hot_.latest_epoch;
   const bool is_replica_append = op.options.origin == AppendOrigin::kReplica;
   if (!is_replica_append && leadership_.has_resigned()) return resigned_error();
   if (!is_replica_append && op.options.leader_epoch && *op.options.leader_epoch != current) {
@@ -307,8 +280,7 @@ void Appender::accept(AppendOp& op) {
     op.complete(nothing);
     return;
   }
-  op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
-                                  op.options.durability == Durability::kDurable);
+  op.durable = !op.defer_sync && (hot_.is_durable || op.options.durability == Durability::kDurable);
   ProducerState& producers = writer_.producers();
   refused_.drop_known(producers.producers());
   const BatchHeader& header = op.input.batches.front().header;
@@ -479,13 +451,12 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
     if (const ContentHash hash = op.input.batches[i].content_hash; hash != kNoContentHash)
       writer_.producers().recent_batches().add(header, hash);
   }
-  if (!op.indexed.empty()) roller_.prefetch_indexes();
   const Offset first = op.input.batches.front().header.base_offset;
   op.end = op.input.batches.back().header.next_offset();
   op.result.first_offset = first;
   op.result.last_offset = op.end - 1;
   op.result.log_append_time = op.input.log_append_time;
-  const bool flush = op.end - writer_.ends().durable_end() >= metadata_.options().flush_messages;
+  const bool flush = op.end - writer_.ends().durable_end() >= hot_.flush_messages;
   op.wants_commit = op.durable || flush;
   writer_.segment_writer().enqueue_write(op);
   if (op.options.origin != AppendOrigin::kCoordinator) ++unwritten_data_;
@@ -521,6 +492,23 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done, Reser
   submit_for_log(env_, tasks_, std::move(request), on_written);
 }
 
+void Appender::prefetch_progress() const {
+  prefetch_lines<2>(&hot_.is_durable);
+  prefetch_lines<3>(&segments_);
+  prefetch_lines<4>(&writer_);
+  prefetch_lines<1>(&sidecar_);  // and the end of `derived_files_`
+}
+
+void Appender::prefetch_indexing(int step) const {
+  if (step == 0) {
+    prefetch_lines<1>(&segments_);
+    prefetch_lines<1>(&sidecar_);
+  }
+  if (step == 1) segments_.active_segment().prefetch();
+  QueuedWrite* const next = writer_.segment_writer().appends().next_to_index();
+  if (next != nullptr && !op_of(*next).indexed.empty()) roller_.prefetch_indexes(step);
+}
+
 /// All these appends are in the active segment, which changes only when the writer rolls.
 void Appender::on_writes_done(bool staged) {
   AppendList& appends = writer_.segment_writer().appends();
@@ -548,13 +536,14 @@ void Appender::on_writes_done(bool staged) {
 }
 
 void Appender::on_progress() {
-  if (!lifecycle_.is(LogPhase::kFailed) && !writer_.segment_writer().failed()) {
+  if (hot_.phase != LogPhase::kFailed && !writer_.segment_writer().failed()) {
     writer_.update_high_watermark();
     writer_.publish();
     derived_files_.on_durable(writer_.ends().synced_end());
     if (has_waiting()) resume();
   }
-  tasks_.check_idle(next_tick_ns());
+  const std::int64_t tick_ns = next_tick_ns();
+  if (tick_ns < hot_.timer_due_ns || !hot_.idle_waiters.empty()) tasks_.check_idle(tick_ns);
 }
 
 /// A log whose durable batches wait for the write of its tail has no periodic work. That write

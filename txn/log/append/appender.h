@@ -5,10 +5,9 @@
 //   I7  after a failed write or sync nothing is acknowledged until the log is reloaded.
 //   A leader epoch has one history: an offset that a follower may have fetched in it is never
 //   assigned to another batch.
-// THREADS  the shard's driver; `validate`, `note_refusal` and `refused` from any thread.
+// THREADS  the shard's driver; `note_refusal` and `refused` from any thread.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -48,10 +47,6 @@ class Appender final : public SegmentWriter::Owner {
   /// Call when the log's options change, or the disk becomes full or has space again.
   void update_writer_options() { writer_.segment_writer().set_options(writer_options()); }
 
-  /// Checks the `bytes` of `op` under its `options`, and sets its `input`.
-  Status validate(AppendOp& op) const;
-  ValidationRules rules_for(const AppendOp& op) const;
-  void set_internal_partitions(std::int32_t count) { internal_partitions_ = count; }
   /// Call before `op` fails with `error`, so that its producer's later batches cannot overtake it.
   void note_refusal(const AppendOp& op, const Error& error);
   /// Notes the refusal, and completes `op`.
@@ -87,14 +82,8 @@ class Appender final : public SegmentWriter::Owner {
 
   void on_writes_done(bool staged) override;
   void on_progress() override;
-  void prefetch() const override {
-    prefetch_lines<5>(&writer_);
-    prefetch_lines<2>(&segments_);
-    prefetch_lines<1>(&metadata_.options().durability);
-    prefetch_lines<1>(&lifecycle_);
-    prefetch_lines<1>(&tasks_);
-    prefetch_lines<1>(&sidecar_);
-  }
+  void prefetch_indexing(int step) const override;
+  void prefetch_progress() const override;
   void on_roll_needed(Offset base) override { roller_.on_roll_needed(base); }
   std::shared_ptr<TailFile> on_roll_staged(Offset base) override {
     return roller_.on_roll_staged(base);
@@ -120,23 +109,23 @@ class Appender final : public SegmentWriter::Owner {
   void check_and_store(AppendOp& op, std::int64_t bytes);
   void write_markers(IoRequest request, const Shard::IoDone& done, Reserve::Demand demand);
 
-  const bool is_internal_;
-  std::atomic<std::int32_t> internal_partitions_{0};  // 0 until a coordinator loads the log
+  // A plain append uses the members up to the start of `refused_`.
+  const HotState& hot_;
   const LogEnvironment& env_;
-  LogMetadata& metadata_;
-  LogLifecycle& lifecycle_;
-  LogTasks& tasks_;
   const SegmentSet& segments_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogWriter& writer_;
   SegmentRoller& roller_;
-
   std::size_t unwritten_data_ = 0;  // accepted appends that are not a coordinator's
   AppendQueue waiting_;             // blocked callers, in order
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;
   RefusedSequences refused_{*env_.clock};
+
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
   LogGate& gate_;
   const std::function<void(bool)> on_tail_requested_;
   DuplicateChecker duplicates_;

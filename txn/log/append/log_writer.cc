@@ -35,17 +35,16 @@ void keep_cached_batches(const ProducerState& before, ProducerState& loaded) {
 }  // namespace
 
 LogWriter::LogWriter(const LogContext& log)
-    : metadata_(log.metadata),
-      lifecycle_(log.lifecycle),
+    : hot_(log.hot),
       segments_(log.segments),
       polls_(log.env, log.tasks),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
       gate_(log.gate) {}
 
-void LogWriter::load(std::unique_ptr<SegmentWriter> segment_writer, ProducerState producers) {
-  ONCELOG_ASSERT(segment_writer != nullptr && !segments_.all().empty());
-  const bool reloading = segment_writer_ != nullptr;
-  segment_writer_ = std::move(segment_writer);
-  if (reloading) {
+void LogWriter::continue_with(ProducerState producers, bool is_reload) {
+  ONCELOG_ASSERT(!segments_.all().empty());
+  if (is_reload) {
     keep_cached_batches(producers_, producers);
     producers.inherit_guards(producers_);
     producers.txns().inherit_completed(producers_.txns(), ends().accepted_end());
@@ -71,8 +70,8 @@ OffsetSnapshot LogWriter::current_offsets() const {
   OffsetSnapshot offsets = segments_.offsets(ends(), producers_.txns());
   offsets.acknowledged_end = std::min(acknowledged_end_, offsets.written_end);
   offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());
-  offsets.open = offsets.open && !lifecycle_.is(LogPhase::kClosed);
-  offsets.reloading = lifecycle_.is(LogPhase::kReloading);
+  offsets.open = offsets.open && hot_.phase != LogPhase::kClosed;
+  offsets.reloading = hot_.phase == LogPhase::kReloading;
   return offsets;
 }
 
@@ -107,9 +106,8 @@ void LogWriter::start_sync() {
 
 void LogWriter::publish() {
   // A durable log also retains deferred appends, but a power loss would not.
-  const bool is_durable = metadata_.options().durability == Durability::kDurable;
   acknowledged_end_ =
-      std::max(acknowledged_end_, is_durable ? ends().durable_end() : retained_end());
+      std::max(acknowledged_end_, hot_.is_durable ? ends().durable_end() : retained_end());
   const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);
   acks_.advance(segment_writer_->appends(), ends(), offsets);
@@ -136,10 +134,8 @@ void LogWriter::publish_list(const std::shared_ptr<SegmentList>& list) {
 void LogWriter::update_high_watermark() {
   if (segments_.embedder_sets_high_watermark()) return;
   const Watermarks& watermarks = ends();
-  const Offset end = metadata_.options().effective_visibility() == Visibility::kDurable
-                         ? watermarks.durable_end()
-                         : watermarks.written_end();
-  if (end <= segments_.high_watermark() || lifecycle_.is(LogPhase::kReloading)) return;
+  const Offset end = hot_.shows_only_durable ? watermarks.durable_end() : watermarks.written_end();
+  if (end <= segments_.high_watermark() || hot_.phase == LogPhase::kReloading) return;
   segments_.set_high_watermark(end);
   producers_.txns().on_high_watermark(end);
 }

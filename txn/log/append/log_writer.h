@@ -6,6 +6,8 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -28,8 +30,14 @@ class LogWriter {
  public:
   explicit LogWriter(const LogContext& log);
 
-  /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
-  void load(std::unique_ptr<SegmentWriter> segment_writer, ProducerState producers);
+  /// Continues at the end of a recovered log, with a SegmentWriter of these arguments.
+  /// REQUIRES: the segment set is loaded, and an earlier writer has released its files.
+  template <class... Arguments>
+  void load(ProducerState producers, Arguments&&... writer) {
+    const bool is_reload = segment_writer_.has_value();
+    segment_writer_.emplace(std::forward<Arguments>(writer)...);
+    continue_with(std::move(producers), is_reload);
+  }
 
   /// A reload replaces the segment writer, so do not keep the reference.
   SegmentWriter& segment_writer() { return *segment_writer_; }
@@ -72,18 +80,20 @@ class LogWriter {
   std::int64_t state_bytes() const;
 
  private:
+  void continue_with(ProducerState producers, bool is_reload);
   void start_flush(Done done, FlushKind kind);
 
-  const LogMetadata& metadata_;
-  LogLifecycle& lifecycle_;
+  const HotState& hot_;
   SegmentSet& segments_;
-
-  std::unique_ptr<SegmentWriter> segment_writer_;
   Offset acknowledged_end_ = 0;  // as published; never above `retained_end`
   LongPolls polls_;
   AckQueue acks_{0};
   ProducerState producers_;
+
+  const LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
   LogGate& gate_;
+  std::optional<SegmentWriter> segment_writer_;  // empty until the first load
 };
 
 }  // namespace oncelog

@@ -12,7 +12,8 @@ namespace oncelog {
 
 SegmentRoller::SegmentRoller(const LogContext& log, DerivedFileWriter& derived_files,
                              SidecarBuilder& sidecar, LogWriter& writer)
-    : env_(log.env),
+    : hot_(log.hot),
+      env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
@@ -39,17 +40,26 @@ void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
   });
 }
 
+void SegmentRoller::prefetch_indexes(int step) const {
+  if (step == 0) return prefetch_lines<1>(accept_indexes_.get());
+  const OffsetIndex& offsets = *accept_indexes_->offset;
+  const TimeIndex& times = *accept_indexes_->time;
+  if (step == 1) {
+    prefetch_lines<2>(&offsets);
+    prefetch_lines<2>(&times);
+  } else {
+    offsets.prefetch_end();
+    times.prefetch_end();
+  }
+}
+
 /// Starts a new segment if the append does not fit into the current one.
 void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   AppendPlacer::Incoming incoming;
   incoming.bytes = bytes;
   incoming.last_offset = op.input.batches.back().header.last_offset();
   incoming.max_timestamp = op.input.max_timestamp;
-  // The user matters only with a retention, and reading it costs each append a cache line.
-  SettingsUser user = SettingsUser::kLibrary;
-  if (metadata_.options().retention_ms >= 0) [[unlikely]]
-    user = env_.settings_user;
-  if (!placer_.roll_needed(incoming, metadata_.options(), user, *env_.clock)) return;
+  if (!placer_.roll_needed(incoming, hot_.roll, *env_.clock)) return;
   const Offset first = op.input.batches.front().header.base_offset;
   Offset new_base = derived_files_.base_for(std::max(first, writer_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;

@@ -55,18 +55,9 @@ class SegmentRoller {
   void roll(std::function<void(Result<Offset>)> done);
   void roll_for(const AppendOp& op, std::int64_t bytes);
   /// Accounts for one batch. Returns whether it gets an index entry.
-  bool place(const BatchHeader& header) {
-    return placer_.place(header, metadata_.options().index_interval_bytes);
-  }
-  /// Start loading the indexes, for a batch that gets an entry: first their pointers.
-  [[gnu::always_inline]] void prefetch_index_pointers() const {
-    if (placer_.is_entry_due(metadata_.options().index_interval_bytes))
-      prefetch_lines<1>(accept_indexes_.get());
-  }
-  [[gnu::always_inline]] void prefetch_indexes() const {
-    prefetch_lines<2>(accept_indexes_->offset.get());
-    prefetch_lines<2>(accept_indexes_->time.get());
-  }
+  bool place(const BatchHeader& header) { return placer_.place(header, hot_.index_interval_bytes); }
+  /// Starts loading the indexes in three steps, for a batch that gets an entry.
+  void prefetch_indexes(int step) const;
   const AppendPlacer& placer() const { return placer_; }
   void add_aborted(const AbortedTxn& txn) { accept_indexes_->txn->append(txn); }
 
@@ -86,10 +77,12 @@ class SegmentRoller {
   void finish_staged_roll(Result<std::shared_ptr<File>> file);
   std::shared_ptr<TailFile> activate(RolledSegment& rolled, const std::shared_ptr<File>& file);
 
+  const HotState& hot_;
   const LogEnvironment& env_;
-  const LogMetadata& metadata_;
   AppendPlacer placer_;
   std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
+
+  const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;

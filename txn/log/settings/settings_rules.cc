@@ -223,13 +223,13 @@ LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
   return options;
 }
 
-std::int64_t roll_time_ms(const LogOptions& options, SettingsUser user) {
+RollRules roll_rules(const LogOptions& options, SettingsUser user) {
   constexpr std::int64_t kHourMs = 3'600'000;
   std::int64_t roll_ms = options.segment_ms;
   if (options.cleanup_compact) roll_ms = std::min(roll_ms, options.max_compaction_lag_ms);
   if (user == SettingsUser::kLibrary && options.cleanup_delete && options.retention_ms >= 0)
     roll_ms = std::min(roll_ms, std::max(options.retention_ms, kHourMs));
-  return roll_ms;
+  return {options.segment_bytes, roll_ms, std::min(options.segment_jitter_ms, roll_ms)};
 }
 
 }  // namespace oncelog

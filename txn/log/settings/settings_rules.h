@@ -42,8 +42,14 @@ LogSettings as_seen_by_library(LogSettings stored);
 /// For the library, retention and compaction act only by a retention.ms, retention.bytes or
 /// cleanup.policy that someone has named.
 LogOptions options_in_force(const LogSettings& settings, SettingsUser user);
-/// How far the timestamps of a segment may extend. Retention deletes only whole segments, so the
-/// library rolls in time for it.
-std::int64_t roll_time_ms(const LogOptions& options, SettingsUser user);
+
+/// The limits at which a log starts a new segment.
+struct RollRules {
+  std::int64_t segment_bytes = 0;
+  std::int64_t roll_ms = 0;    ///< how far the timestamps of a segment may extend
+  std::int64_t jitter_ms = 0;  ///< at most `roll_ms`
+};
+/// Retention deletes only whole segments, so the library rolls in time for it.
+RollRules roll_rules(const LogOptions& options, SettingsUser user);
 
 }  // namespace oncelog

@@ -4,6 +4,7 @@
 #include "txn/log/segment/segment_set.h"
 #include "txn/log/state/background_tasks.h"
 #include "txn/log/state/damage_monitor.h"
+#include "txn/log/state/hot_state.h"
 #include "txn/log/state/log_environment.h"
 #include "txn/log/state/log_gate.h"
 #include "txn/log/state/log_lifecycle.h"
@@ -14,6 +15,7 @@ namespace oncelog {
 
 /// All of them outlive the objects that are constructed from the context.
 struct LogContext {
+  const HotState& hot;
   LogEnvironment& env;
   LogMetadata& metadata;
   LogLifecycle& lifecycle;

@@ -28,8 +28,8 @@ bool is_allowed(LogPhase from, LogPhase to) {
 }  // namespace
 
 void LogLifecycle::transition(LogPhase next) {
-  ONCELOG_ASSERT(is_allowed(phase_, next));
-  phase_ = next;
+  ONCELOG_ASSERT(is_allowed(hot_.phase, next));
+  hot_.phase = next;
 }
 
 void LogLifecycle::fail(const Error& why) {
@@ -38,7 +38,7 @@ void LogLifecycle::fail(const Error& why) {
 }
 
 Status LogLifecycle::check_open() const {
-  switch (phase_) {
+  switch (hot_.phase) {
     case LogPhase::kOpen:
     case LogPhase::kReloading:
     case LogPhase::kSuspended:
@@ -53,13 +53,13 @@ Status LogLifecycle::check_open() const {
 }
 
 Status LogLifecycle::check_writable() const {
-  if (Status open = check_open(); !open.ok() || !read_only_) return open;
+  if (Status open = check_open(); !open.ok() || !hot_.is_read_only) return open;
   return make_error(ErrorCode::kDamaged, "the log is open read-only because it is corrupt")
       .at(metadata_.directory());
 }
 
 Status LogLifecycle::check_appendable() const {
-  if (Status writable = check_writable(); !writable.ok() || !needs_restart_) return writable;
+  if (Status writable = check_writable(); !writable.ok() || !hot_.needs_restart) return writable;
   return make_error(ErrorCode::kRemoteUnavailable,
                     "the log may lack records that its bucket has, and accepts no changes until it "
                     "continues the bucket's history; the event remote_failed or remote_diverged "

@@ -10,25 +10,23 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
 #include <functional>
 #include <utility>
 #include <vector>
 
 #include "oncelog/result.h"
 
+#include "txn/log/state/hot_state.h"
 #include "txn/log/state/log_metadata.h"
 #include "txn/log/state/log_tasks.h"
 
 namespace oncelog {
 
-enum class LogPhase : std::uint8_t { kOpen, kReloading, kSuspended, kClosing, kClosed, kFailed };
-
 class LogLifecycle {
  public:
   /// `reload` starts a reload to the acknowledged end.
-  LogLifecycle(const LogMetadata& metadata, std::function<void()> reload)
-      : metadata_(metadata), reload_(std::move(reload)) {}
+  LogLifecycle(HotState& hot, const LogMetadata& metadata, std::function<void()> reload)
+      : hot_(hot), metadata_(metadata), reload_(std::move(reload)) {}
 
   // ---- any thread
   bool has_failed() const { return has_failed_; }
@@ -36,8 +34,8 @@ class LogLifecycle {
   bool has_ended() const { return ended_; }
 
   // ---- driver
-  bool is(LogPhase phase) const { return phase_ == phase; }
-  bool is_open() const { return is(LogPhase::kOpen); }
+  bool is(LogPhase phase) const { return hot_.phase == phase; }
+  bool is_open() const { return hot_.is_open(); }
   /// REQUIRES: the diagram above allows it.
   void transition(LogPhase next);
   /// Enters kFailed. Calls return `why` from now on.
@@ -45,14 +43,13 @@ class LogLifecycle {
   /// The failure lasts until the log is reopened.
   void latch_failure() { has_failed_ = true; }
   const Error& failure() const { return failure_; }
-  bool read_only() const { return read_only_; }
-  void set_read_only(bool read_only) { read_only_ = read_only; }
+  bool read_only() const { return hot_.is_read_only; }
+  void set_read_only(bool read_only) { hot_.is_read_only = read_only; }
   /// A tiered log refuses appends, but not truncations, while it may lack uploaded records.
-  void set_needs_restart(bool needs_restart) { needs_restart_ = needs_restart; }
+  void set_needs_restart(bool needs_restart) { hot_.needs_restart = needs_restart; }
 
   /// Succeeds if the log can serve a call now or after a reload.
   Status check_open() const;
-  bool is_writable_now() const { return is_open() && !read_only_ && !needs_restart_; }
   /// As `check_open`, and kDamaged for a read-only log.
   Status check_writable() const;
   /// As `check_writable`, and kRemoteUnavailable for a log that needs a restart.
@@ -60,9 +57,7 @@ class LogLifecycle {
 
   /// Enters kReloading, and asks the gate for a reload.
   void start_reload();
-  /// Whether an append may skip the gate. Kept here, next to the phase that appends read anyway.
-  bool is_clear() const { return is_open() && !appends_wait_; }
-  void set_appends_wait(bool appends_wait) { appends_wait_ = appends_wait; }
+  void set_appends_wait(bool appends_wait) { hot_.appends_wait = appends_wait; }
 
   /// True from `begin_close` to `end_close`.
   bool is_closing() const { return !closers_.empty(); }
@@ -72,10 +67,7 @@ class LogLifecycle {
   void end_close(const Status& status);
 
  private:
-  LogPhase phase_ = LogPhase::kClosed;
-  bool read_only_ = false;
-  bool needs_restart_ = false;
-  bool appends_wait_ = false;
+  HotState& hot_;
   const LogMetadata& metadata_;
   const std::function<void()> reload_;
   Error failure_;

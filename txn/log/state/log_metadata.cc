@@ -3,10 +3,31 @@
 
 #include <utility>
 
-namespace oncelog {
+#include "txn/records/internal_records.h"
 
-LogMetadata::LogMetadata(TopicPartition name, std::string directory, const LogOptions& options)
-    : options_(options), name_(std::move(name)) {
+namespace oncelog {
+namespace {
+
+ValidationRules validation_rules_of(const LogOptions& options) {
+  return {.message_bytes_max = options.message_bytes_max,
+          .segment_bytes_max = options.segment_bytes,
+          .compacted = options.cleanup_compact,
+          .target_codec = options.compression,
+          .compression_level = options.compression_level,
+          .timestamp_type = options.timestamp_type,
+          .timestamp_before_max_ms = options.timestamp_before_max_ms,
+          .timestamp_after_max_ms = options.timestamp_after_max_ms,
+          .limits = {.batch_bytes_max = options.decompressed_bytes_max},
+          .hashes_content = options.duplicate_search};
+}
+
+}  // namespace
+
+LogMetadata::LogMetadata(HotState& hot, TopicPartition name, std::string directory,
+                         const LogOptions& options, SettingsUser user)
+    : hot_(hot), user_(user), name_(std::move(name)) {
+  hot_.is_internal_topic = is_internal_topic(name_.topic);
+  set_options(options);
   set_directory(std::move(directory));
 }
 
@@ -15,27 +36,20 @@ LogOptions LogMetadata::copy_options() const {
   return options_;
 }
 
-ValidationRules LogMetadata::validation_rules() const {
-  const MutexLock lock(mutex_);
-  return {.message_bytes_max = options_.message_bytes_max,
-          .segment_bytes_max = options_.segment_bytes,
-          .compacted = options_.cleanup_compact,
-          .target_codec = options_.compression,
-          .compression_level = options_.compression_level,
-          .timestamp_type = options_.timestamp_type,
-          .timestamp_before_max_ms = options_.timestamp_before_max_ms,
-          .timestamp_after_max_ms = options_.timestamp_after_max_ms,
-          .limits = {.batch_bytes_max = options_.decompressed_bytes_max},
-          .hashes_content = options_.duplicate_search};
-}
-
 LeaderEpochCache LogMetadata::copy_epochs() const {
   const MutexLock lock(mutex_);
   return epochs_;
 }
 
 void LogMetadata::set_options(const LogOptions& options) {
+  hot_.is_durable = options.durability == Durability::kDurable;
+  hot_.shows_only_durable = options.effective_visibility() == Visibility::kDurable;
+  hot_.roll = roll_rules(options, user_);
+  hot_.index_interval_bytes = options.index_interval_bytes;
+  hot_.flush_messages = options.flush_messages;
   const MutexLock lock(mutex_);
+  const MutexLock validation_lock(hot_.validation_mutex);
+  hot_.validation = validation_rules_of(options);
   options_ = options;
   options_.txn_verification = options.txn_verification || must_verify_;
 }
@@ -50,7 +64,7 @@ void LogMetadata::set_epochs(const LeaderEpochCache& epochs) {
   const MutexLock lock(mutex_);
   epochs_ = epochs;
   const std::optional<EpochEntry> latest = epochs.latest();
-  latest_epoch_ = latest ? latest->epoch : kNoLeaderEpoch;
+  hot_.latest_epoch = latest ? latest->epoch : kNoLeaderEpoch;
 }
 
 void LogMetadata::set_directory(std::string directory) {

@@ -16,13 +16,15 @@
 #include "index/leader_epoch_cache.h"
 #include "index/text_files.h"
 #include "storage/base/thread_annotations.h"
-#include "storage/format/batch_validator.h"
+#include "txn/log/settings/settings_rules.h"
+#include "txn/log/state/hot_state.h"
 
 namespace oncelog {
 
 class LogMetadata {
  public:
-  LogMetadata(TopicPartition name, std::string directory, const LogOptions& options);
+  LogMetadata(HotState& hot, TopicPartition name, std::string directory, const LogOptions& options,
+              SettingsUser user);
 
   // ---- any thread
   const TopicPartition& name() const { return name_; }
@@ -31,8 +33,6 @@ class LogMetadata {
   const RecoveryReport& report() const { return report_; }
   std::string topic_id() const { return topic_id_ ? to_string(*topic_id_) : std::string(); }
   LogOptions copy_options() const ONCELOG_EXCLUDES(mutex_);
-  /// The rules that follow from the options.
-  ValidationRules validation_rules() const ONCELOG_EXCLUDES(mutex_);
   LeaderEpochCache copy_epochs() const ONCELOG_EXCLUDES(mutex_);
 
   // ---- driver. It is the only writer, so it reads without the lock.
@@ -42,7 +42,7 @@ class LogMetadata {
   const LeaderEpochCache& epochs() const ONCELOG_THREAD_ANNOTATION(no_thread_safety_analysis) {
     return epochs_;
   }
-  LeaderEpoch latest_epoch() const { return latest_epoch_; }
+  LeaderEpoch latest_epoch() const { return hot_.latest_epoch; }
   void set_options(const LogOptions& options) ONCELOG_EXCLUDES(mutex_);
   /// Turns transaction verification on, whatever later options say.
   void require_verification() ONCELOG_EXCLUDES(mutex_);
@@ -52,11 +52,12 @@ class LogMetadata {
   void set_recovered(RecoveryReport report, const std::optional<Uuid>& topic_id);
 
  private:
+  HotState& hot_;
+  const SettingsUser user_;
   mutable Mutex mutex_;
   LeaderEpochCache epochs_ ONCELOG_GUARDED_BY(mutex_);
   LogOptions options_ ONCELOG_GUARDED_BY(mutex_);
   bool must_verify_ ONCELOG_GUARDED_BY(mutex_) = false;
-  LeaderEpoch latest_epoch_ = kNoLeaderEpoch;
 
   const TopicPartition name_;
   std::vector<std::unique_ptr<const std::string>> directories_;  // current and former

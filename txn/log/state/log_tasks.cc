@@ -41,7 +41,7 @@ void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) 
 }
 
 Executor* LogTasks::executor_for(Executor* usual) const {
-  return is_linked_ ? &env_.maintenance->linked_executor() : usual;
+  return hot_.is_linked ? &env_.maintenance->linked_executor() : usual;
 }
 
 void LogTasks::run_retrying(std::function<Status()> work, Done done, Executor* executor) {
@@ -68,7 +68,7 @@ void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish, 
     return last ? last() : Status{};
   };
   // It shares no flush, and must not hold a place in the queue while its disk stalls.
-  if (is_linked_) return run_retrying(work, job.done);
+  if (hot_.is_linked) return run_retrying(work, job.done);
   job.run_alone = [this, work, then = job.done](const std::function<void()>& ended) {
     const auto end = [ended, then](const Status& status) {
       ended();
@@ -110,15 +110,15 @@ void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
 }
 
 void LogTasks::when_idle(std::function<void()> then) {
-  idle_waiters_.push_back(std::move(then));
+  hot_.idle_waiters.push_back(std::move(then));
   check_idle();
 }
 
 void LogTasks::check_idle(std::int64_t wake_ns) {
   timer_.wake_by(wake_ns);
-  if (idle_waiters_.empty() || !idle()) return;
+  if (hot_.idle_waiters.empty() || !idle()) return;
   // Posted, because the caller may be inside the writer, which a waiter may replace.
-  for (std::function<void()>& waiter : std::exchange(idle_waiters_, {})) {
+  for (std::function<void()>& waiter : std::exchange(hot_.idle_waiters, {})) {
     env_.route->post([this, self = keep_alive(), waiter = std::move(waiter)] {
       if (idle()) {
         waiter();

@@ -9,10 +9,10 @@
 #include <memory>
 #include <type_traits>
 #include <utility>
-#include <vector>
 
 #include "oncelog/result.h"
 
+#include "txn/log/state/hot_state.h"
 #include "txn/log/state/log_environment.h"
 #include "txn/log/state/log_timer.h"
 #include "txn/log/state/task.h"
@@ -29,8 +29,9 @@ class LogTasks {
  public:
   /// `is_writer_idle` reports whether the log has no write, sync or roll pending. It is called only
   /// while something waits for that.
-  LogTasks(const LogEnvironment& env, LogTimer& timer, std::function<bool()> is_writer_idle)
-      : env_(env), timer_(timer), is_writer_idle_(std::move(is_writer_idle)) {}
+  LogTasks(HotState& hot, const LogEnvironment& env, LogTimer& timer,
+           std::function<bool()> is_writer_idle)
+      : hot_(hot), env_(env), timer_(timer), is_writer_idle_(std::move(is_writer_idle)) {}
 
   /// Names the object that contains all parts of the log. Call before any other method.
   void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
@@ -79,8 +80,8 @@ class LogTasks {
   void check_idle(std::int64_t wake_ns = kNextTick);
 
   /// Whether the log is linked to another file system than its data directory's.
-  bool is_linked() const { return is_linked_; }
-  void set_linked(bool is_linked) { is_linked_ = is_linked; }
+  bool is_linked() const { return hot_.is_linked; }
+  void set_linked(bool is_linked) { hot_.is_linked = is_linked; }
   /// A linked log must not occupy the threads that other logs wait for.
   Executor* executor_for(Executor* usual) const;
 
@@ -95,14 +96,13 @@ class LogTasks {
   void attempt(const std::shared_ptr<RetriedTask>& task);
   bool idle() const { return !busy() && is_writer_idle_(); }
 
+  HotState& hot_;
   const LogEnvironment& env_;
   LogTimer& timer_;
-  std::vector<std::function<void()>> idle_waiters_;
   const std::function<bool()> is_writer_idle_;
   std::weak_ptr<void> owner_;
   std::size_t running_ = 0;
   bool may_retry_ = true;
-  bool is_linked_ = false;
   bool any_failed_ = false;
 };
 

@@ -5,11 +5,11 @@
 
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <memory>
 #include <utility>
 
 #include "storage/base/tick.h"
+#include "txn/log/state/hot_state.h"
 #include "txn/log/state/log_environment.h"
 
 namespace oncelog {
@@ -17,15 +17,12 @@ namespace oncelog {
 /// The interval for a busy log with journaled appends that are not durable. A shard may have
 /// thousands.
 inline constexpr std::int64_t kJournalTickNs = 500'000'000;
-/// Deadlines are times of the monotonic clock, or one of these.
-inline constexpr std::int64_t kNextTick = std::numeric_limits<std::int64_t>::min();
-inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
 
 class LogTimer {
  public:
   /// `work` returns its next deadline. It never runs if `env.deadlines` is null.
-  LogTimer(const LogEnvironment& env, std::function<std::int64_t()> work)
-      : env_(env), work_(std::move(work)) {}
+  LogTimer(HotState& hot, const LogEnvironment& env, std::function<std::int64_t()> work)
+      : due_ns_(hot.timer_due_ns), env_(env), work_(std::move(work)) {}
 
   /// Names the object that contains this one. Call before `wake`.
   void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
@@ -41,10 +38,10 @@ class LogTimer {
  private:
   void set(std::int64_t at_ns);
 
+  std::int64_t& due_ns_;
   const LogEnvironment& env_;
   const std::function<std::int64_t()> work_;
   std::weak_ptr<void> owner_;
-  std::int64_t due_ns_ = kNoDeadline;
 };
 
 }  // namespace oncelog

@@ -1,0 +1,38 @@
+// Adjusts a log's validation rules to one append, and applies them.
+#include "txn/log/append/append_validation.h"
+
+#include "oncelog/log_options.h"
+
+#include "txn/records/internal_records.h"
+
+namespace oncelog {
+
+ValidationRules validation_rules_for(const AppendOp& op, const HotState& log, Clock& clock) {
+  const TimestampMs now_ms = clock.wall_ms();
+  const MutexLock lock(log.validation_mutex);
+  ValidationRules rules = log.validation;
+  rules.origin = op.options.origin;
+  // The leader may have accepted a batch before segment.bytes was lowered.
+  if (rules.origin == AppendOrigin::kReplica) rules.segment_bytes_max = kSegmentBytesMax;
+  if (op.limit == BatchLimit::kNone)
+    rules.message_bytes_max = rules.segment_bytes_max = kSegmentBytesMax;
+  if (!op.checks_timestamps)
+    rules.timestamp_before_max_ms = rules.timestamp_after_max_ms = kUnlimited;
+  rules.now_ms = now_ms;
+  return rules;
+}
+
+Status validate_or_defer(AppendOp& op, const ValidationRules& rules) {
+  op.needs_validation =
+      op.options.validate_in_background && is_costly_to_validate(op.bytes.bytes(), rules);
+  return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
+}
+
+Status validate_internal(AppendOp& op, const ValidationRules& rules, const TopicPartition& name,
+                         std::int32_t partitions) {
+  ONCELOG_TRY(validate_append(op.bytes, rules, op.input));
+  ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(op.bytes.bytes()));
+  return check_internal_batch(name, batch, partitions);
+}
+
+}  // namespace oncelog
