@@ -1,6 +1,8 @@
 // Divides huge pages into blocks.
 #include "storage/io/huge_page_pool.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <new>
@@ -10,6 +12,11 @@
 #include "storage/io/huge_pages.h"
 
 namespace oncelog {
+namespace {
+
+constexpr std::align_val_t kPageAlignment{kHugePageBytes};
+
+}  // namespace
 
 void* HugePagePool::allocate(std::size_t bytes) {
   const MutexLock lock(mutex_);
@@ -27,7 +34,9 @@ void* HugePagePool::allocate(std::size_t bytes) {
       std::ranges::find_if(free_by_page_, [](const auto& one) { return !one.second.empty(); });
   if (page == free_by_page_.end()) {
     std::vector<void*> blocks(kHugePageBytes / block_bytes_);
-    auto* const begin = static_cast<std::byte*>(allocate_memory(kHugePageBytes, kCacheLineBytes));
+    // From the heap instead of a mapping, so that a leak checker finds the blocks' pointers.
+    auto* const begin = static_cast<std::byte*>(::operator new(kHugePageBytes, kPageAlignment));
+    static_cast<void>(::madvise(begin, kHugePageBytes, MADV_HUGEPAGE));  // failure only costs speed
     for (std::size_t i = 0; i < blocks.size(); ++i)
       blocks[blocks.size() - 1 - i] = begin + i * block_bytes_;
     page = free_by_page_.emplace(begin, std::move(blocks)).first;
@@ -47,7 +56,7 @@ void HugePagePool::release(void* block) noexcept {
   }
   page->second.push_back(block);  // within its first capacity
   if (page->second.size() < kHugePageBytes / block_bytes_) return;
-  release_memory(page->first, kHugePageBytes, kCacheLineBytes);
+  ::operator delete(page->first, kPageAlignment);
   free_by_page_.erase(page);
 }
 
