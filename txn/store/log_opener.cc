@@ -612,7 +612,7 @@ Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) con
     current =
         wanted.origin ? **read : directories_.pending_settings().apply(opening.name.topic, **read);
   }
-  if (stored && keeps_more_records(current.options, *stored)) {
+  if (stored && keeps_more_records(current.options, as_seen_by_library(**read).options)) {
     events_.emit(StoreEvent::Kind::kWarning, opening.name,
                  "a broker changed the topic while this log was offline, so it keeps the records "
                  "that either setting keeps; start the broker with all its disks to settle that");

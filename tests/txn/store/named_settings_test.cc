@@ -1,4 +1,5 @@
 // A log records which settings were named, whose defaults it follows, and their revisions.
+#include <algorithm>
 #include <cerrno>
 #include <tuple>
 
@@ -43,6 +44,20 @@ TEST_F(NamedSettings, StayNamedAtTheirDefault) {
   const auto log = open({{"retention.ms", "-1"}, {"preallocate", "true"}});
   ASSERT_OK(log->set_options({.segment_ms = 5}));
   EXPECT_EQ(stored().origin.named, (Config{{"retention.ms", "-1"}, {"segment.ms", "5"}}));
+}
+
+TEST_F(NamedSettings, WithTheRetentionOfAnEarlierDefaultCauseNoWarning) {
+  const SettingsOrigin origin{.defaults = SettingsDefaults::kLibrary};
+  ASSERT_OK(create_logs_as(machine_.store(), {{{kLog, {.retention_ms = 604'800'000}}, origin}})
+                .at(0)
+                .log);
+  ASSERT_EQ(stored().options.retention_ms, 604'800'000);
+  restart();
+
+  EXPECT_EQ(open()->options().retention_ms, -1);
+  machine_.run_until_idle();
+  EXPECT_EQ(std::ranges::count(machine_.events(), StoreEvent::Kind::kWarning, &StoreEvent::kind),
+            0);
 }
 
 TEST_F(NamedSettings, NeverIncludeABrokersDefault) {
