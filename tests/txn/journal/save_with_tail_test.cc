@@ -53,7 +53,7 @@ TEST_F(SaveWithTail, PrecedesTheTargetAndShortensTheScan) {
   EXPECT_LT(machine_.log().recovery_report().bytes_scanned, kTargetBytes / 4);
 }
 
-TEST_F(SaveWithTail, KeepsEveryAcknowledgedRecordInEachCrash) {
+TEST_F(SaveWithTail, KeepsEveryAcknowledgedRecordInEveryCrashState) {
   const auto moments = machine_.record([&] { append_until_saved(); },
                                        [&] { return std::ssize(appends_.acknowledged()); });
 

@@ -61,12 +61,13 @@ class ReplayPrefetch : public ::testing::Test {
  protected:
   static constexpr int kLogs = 70;
 
-  /// Copies a running store, whose records are only in its journal.
+  /// Copies a running store, whose journal has records of every log.
   void SetUp() override {
     const std::string live = directory_.path("live");
     const auto store = Store::open(options_for(live)).value();
-    append_to_all(*store, must_open(store->create_logs(new_logs(kLogs))));
-    append_to_all(*store, must_open(store->open_logs(nullptr)));
+    const ManyLogs logs = must_open(store->create_logs(new_logs(kLogs)));
+    append_to_all(*store, logs);
+    append_to_all(*store, logs);
     std::filesystem::copy(live, crashed_, std::filesystem::copy_options::recursive);
   }
   static StoreOptions options_for(const std::string& directory) {
