@@ -45,7 +45,7 @@ TEST(FrameArena, ReusesOnlyChunksThatNothingHolds) {
     chunks.insert(commit_filled(arena, 2).chunk);
 
   EXPECT_EQ(std::ranges::count(held.bytes, std::byte{1}), 10'000);
-  EXPECT_EQ(chunks.size(), 3U);
+  EXPECT_EQ(chunks.size(), 2U);
   EXPECT_EQ(arena.collect(), std::ssize(held.chunk->bytes()));
 }
 
