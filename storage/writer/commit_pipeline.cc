@@ -33,9 +33,10 @@
 //                                          covers that log.
 //   starts with an append above   segment  For correctness: it is written and synced in parts, and
 //     `unsynced_bytes_max`                 a journal entry holds only whole appends.
-//   has 4 KiB to 4 R, and the     later    Many logs on a saturated disk. The group would only
+//   has 4 KiB or more, and the    later    Many logs on a saturated disk. The group would only
 //     disk is busy                round    queue in the device. Here it grows, so each sync carries
-//                                          more. A group that waits for the journal is exempt.
+//                                          more. A group that waits for the journal is exempt,
+//                                          and so is one of 4 R or more on a disk of 300 MB/s.
 //   has over R in a bulk round    segment  Many logs with medium batches, which would lose half of
 //                                          the bandwidth. On an idle disk, one frame is quicker.
 //   has 4 KiB or more, and its    segment  One producer with many small batches in flight. Each
@@ -94,10 +95,12 @@ constexpr std::size_t kPrefetchedLogs = 8;
 constexpr std::size_t kCrowdedLogs = 32;
 constexpr std::int64_t kCrowdedSyncsReported = 10'000;
 
-/// Whether a group should grow while the disk works on earlier ones. From four requests' worth of
-/// bytes on, it would save little, and the disk would be idle during its write to the page cache.
-bool gains_by_waiting(std::int64_t group_bytes, std::int64_t request_bytes) {
-  return group_bytes < 4 * request_bytes;
+/// Whether a group should grow while the disk or its log's sync is busy. From four requests' worth
+/// of bytes on, it would save little, and a fast disk would be idle for a large part of the time
+/// while the group is copied to the page cache.
+bool gains_by_waiting(std::int64_t group_bytes, const DeviceCost& cost) {
+  constexpr std::int64_t kFastBytesPerSecond = 300'000'000;
+  return cost.bytes_per_second < kFastBytesPerSecond || group_bytes < 4 * cost.request_bytes();
 }
 
 }  // namespace
@@ -265,7 +268,7 @@ CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   if (!log.options_.is_durable || bytes >= large_bytes_ || log.has_bulk_group_ ||
       log.options_.is_linked || log.must_split())
     return Route::kSegment;
-  if (is_disk_busy_ && bytes >= kGatheredBytesMin && gains_by_waiting(bytes, request_bytes_) &&
+  if (is_disk_busy_ && bytes >= kGatheredBytesMin && gains_by_waiting(bytes, meter_.cost()) &&
       !log.waits_for_journal_ && direct_.gathered >= large_bytes_) {
     if (!gathering_) gathering_ = Gathering{direct_.gathered - large_bytes_ + 1};
     return Route::kLaterRound;
@@ -379,7 +382,7 @@ void CommitPipeline::write_directly(SegmentWriter& log) {
   // While the log has a sync in flight, a small group waits and grows, because it could not start
   // its own sync yet anyway. A larger one is written now, and the log's next sync covers it.
   if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0 &&
-      gains_by_waiting(log.queued_bytes_, request_bytes_))
+      gains_by_waiting(log.queued_bytes_, meter_.cost()))
     return;
   // The group may have to wait for the tail, and would not look like bulk in a round by itself.
   log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log);

@@ -1,4 +1,5 @@
-// A medium group is written while its log's sync runs, and acknowledged only by the next sync.
+// On a fast disk, a medium group is written during its log's sync, and acknowledged by the next
+// one.
 #include <cstddef>
 #include <cstdint>
 
@@ -15,6 +16,15 @@ class OverlappingWrite : public ::testing::Test {
 
   OverlappingWrite() { machine_.options().commit = CommitStrategy::kPerLog; }
 
+  /// Another log first shows the disk's bandwidth.
+  void start_on_fast_disk() {
+    machine_.set_sync_ns(100'000);
+    machine_.start(2);
+    append_records(machine_.log(1), 1100, kMediumBytes);
+    ASSERT_OK(machine_.store().delete_log({"t", 1}));
+    machine_.settle();
+    machine_.forget_operations();
+  }
   /// Two appends, of which the second arrives during the sync of the first. Returns whether it was
   /// written before that sync ended.
   bool append_during_sync(std::size_t bytes) {
@@ -36,21 +46,27 @@ class OverlappingWrite : public ::testing::Test {
 };
 
 TEST_F(OverlappingWrite, IsMadeOnlyForAGroupThatWouldGainLittleByGrowing) {
-  machine_.start();
+  start_on_fast_disk();
 
   EXPECT_FALSE(append_during_sync(64'000));
 }
 
+TEST_F(OverlappingWrite, IsNotMadeOnADiskOfUnknownSpeed) {
+  machine_.start();
+
+  EXPECT_FALSE(append_during_sync(kMediumBytes));
+}
+
 TEST_F(OverlappingWrite, WaitsForTheLimitOnUnsyncedBytes) {
   machine_.log_options().unsynced_bytes_max = 200'000;
-  machine_.start();
+  start_on_fast_disk();
 
   EXPECT_FALSE(append_during_sync(kMediumBytes));
   EXPECT_EQ(appends_.acknowledged(), numbers_below(2));
 }
 
 TEST_F(OverlappingWrite, HasASyncOfItsOwnAndSurvivesEachCrashOnceAcknowledged) {
-  machine_.start();
+  start_on_fast_disk();
 
   const auto moments = machine_.record([&] { ASSERT_TRUE(append_during_sync(kMediumBytes)); },
                                        [&] { return std::ssize(appends_.acknowledged()); });
@@ -66,7 +82,7 @@ TEST_F(OverlappingWrite, HasASyncOfItsOwnAndSurvivesEachCrashOnceAcknowledged) {
 }
 
 TEST_F(OverlappingWrite, IsNotAcknowledgedIfOnlyTheOverlappedSyncSucceeds) {
-  machine_.start();
+  start_on_fast_disk();
   ASSERT_OK(machine_.faults().add({.on = FaultPoint::kFsync, .file = "*.log", .nth = 2}));
 
   ASSERT_TRUE(append_during_sync(kMediumBytes));
