@@ -30,6 +30,8 @@ class BackgroundPace {
   bool is_small() const { return piece_bytes_ < large_bytes_; }
   /// Whether they are larger, to save CPU time.
   bool is_burst() const { return is_burst_; }
+  /// Whether one caller makes small commits, one after another.
+  bool has_lone_caller() const { return lone_commits_ > 0; }
   /// Whether the device's commits show that it could take bursts.
   bool is_device_fast() const;
   /// The mean size at which the device has the time to take tails with their logs' sidecars, to

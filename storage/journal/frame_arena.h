@@ -42,7 +42,7 @@ class FrameArena {
   /// Frees the earlier chunks that nothing holds, and returns the size of the others. This visits
   /// every chunk. It also happens when `chunk` is replaced.
   std::int64_t collect();
-  /// The result of the last `collect`, which is at least that of the next one.
+  /// The result of the last `collect`. Fewer bytes may be held by now, but not more.
   std::int64_t held_bytes() const { return held_bytes_; }
   /// Also frees the current chunk and the spare ones. REQUIRES: no frame is being built.
   void release();

@@ -199,6 +199,17 @@ bool TailScheduler::may_request() const {
          (requests_ < requests_max && requested_bytes_ < pace_.piece_bytes());
 }
 
+/// A piece of any size delays one commit of a lone caller. So its small buffers that are due wait
+/// until they add up to a burst, unless something waits for them or 1/16 of all are due. Their
+/// bytes are estimated: the due buffers are the oldest, which have about twice the mean size.
+bool TailScheduler::awaits_burst() const {
+  if (!writes_bursts() || !pace_.has_lone_caller()) return false;
+  if (is_urgent() || !large_.empty() || !is_written_before(write_before_)) return false;
+  const double part = writes_due_ / static_cast<double>(tails_.size() + 1);
+  return part < 2 * kLateLap &&
+         2 * part * static_cast<double>(memory_bytes_) < static_cast<double>(pace_.piece_bytes());
+}
+
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
   const bool needs_memory = is_memory_short() || writes_due_ >= 1;
   for (const JournalLog::ByFrame& tail : tails_) {
@@ -251,7 +262,7 @@ void TailScheduler::run(std::uint64_t durable_frame) {
   // An early write that is about to start will also be the one that is due.
   const bool has_due = writes_due_ >= 1 + std::floor(early_writes_) || !large_.empty() ||
                        is_memory_short() || !is_written_before(write_before_);
-  if (!has_due) return;
+  if (!has_due || awaits_burst()) return;
   while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;

@@ -118,6 +118,7 @@ class TailScheduler {
   int delaying_writes() const;
   bool is_memory_short() const;
   bool may_request() const;
+  bool awaits_burst() const;
   JournalLog* next_due(std::uint64_t durable_frame);
   JournalLog* next_early(std::uint64_t durable_frame) const;
   void request_write(JournalLog& log, bool is_early);

@@ -4,5 +4,6 @@ oncelog_add_tests(oncelog_scheduler_tests unit
   bandwidth_share_test.cc
   io_admission_test.cc
   scheduled_files_test.cc
+  tail_spacing_test.cc
   ../../txn/compaction/compaction_support.cc)
 target_link_libraries(oncelog_scheduler_tests PRIVATE oncelog_test_support oncelog_sim)
