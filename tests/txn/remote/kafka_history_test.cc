@@ -53,5 +53,33 @@ TEST_F(KafkaHistory, DeletingItAllowsTiering) {
   EXPECT_EQ(read_values(*node_.log, 2), (Values{"2:2", "3:3"}));
 }
 
+/// The parameter is whether the checkpoint still has an entry for the start of the lost segment.
+class LostUploadedSegment : public ::testing::TestWithParam<bool> {};
+
+TEST_P(LostUploadedSegment, IsNotTakenForKafkasHistory) {
+  LogOptions options = tiered_options();
+  options.local_retention_bytes = -1;
+  options.local_retention_ms = -1;
+  TieredNode node(std::make_shared<SimBucket>(), options);
+  ASSERT_OK(node.log->assign_leader_epoch(0));
+  node.append_segments(2);
+  ASSERT_OK(node.log->sync_remote());
+  ASSERT_OK(node.machine.store().close());
+  ASSERT_OK(node.machine.disk().remove_file("/data/orders-0/00000000000000000000.log"));
+  const std::string starts = GetParam() ? "0\n1\norders 0 0\n" : "0\n0\n";
+  ASSERT_OK(node.machine.disk().write_file("/data/log-start-offset-checkpoint",
+                                           std::as_bytes(std::span(starts))));
+  ASSERT_OK(node.reopen());
+  EXPECT_EQ(read_values(*node.log, 0), (Values{"0:0", "1:1", "2:2", "3:3"}));
+  ASSERT_OK(node.log->set_options({.remote_delete_on_disable = true}));
+  ASSERT_OK(node.log->sync_remote());
+
+  ASSERT_OK(node.log->set_options(options));
+
+  EXPECT_EQ(read_values(*node.log, 2), (Values{"2:2", "3:3"}));
+}
+
+INSTANTIATE_TEST_SUITE_P(Checkpoint, LostUploadedSegment, ::testing::Bool());
+
 }  // namespace
 }  // namespace oncelog::testing
