@@ -29,7 +29,7 @@ Result<OptionalBytes> take_nullable(ByteCursor& cursor, RecordRules rules, const
   }
   auto bytes = cursor.bytes(*length);
   if (!bytes) return malformed_record(what);
-  return OptionalBytes{*bytes};
+  return bytes;
 }
 
 std::string_view as_text(std::span<const std::byte> bytes) {
