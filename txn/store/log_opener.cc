@@ -698,7 +698,11 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (plan->refusal) return *plan->refusal;
   if (data_dir.replayed_journal().is_synced(name)) trust_synced_replay(*plan);
   ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
-  ONCELOG_TRY_ASSIGN(const bool skips_start, skip_uploaded_start(files, name, *plan));
+  // While the log stays tiered, missing first segments can still be put back.
+  const bool ends_tiering =
+      opening.manifest.changes_tiering() && !opening.options.remote_storage_enable;
+  ONCELOG_TRY_ASSIGN(const bool skips_start,
+                     ends_tiering ? skip_uploaded_start(files, name, *plan) : Result<bool>(false));
   ONCELOG_TRY_ASSIGN(opening.losses, record_committed_losses(files, *plan, opening.options));
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);

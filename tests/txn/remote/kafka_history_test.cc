@@ -53,30 +53,70 @@ TEST_F(KafkaHistory, DeletingItAllowsTiering) {
   EXPECT_EQ(read_values(*node_.log, 2), (Values{"2:2", "3:3"}));
 }
 
-/// The parameter is whether the checkpoint still has an entry for the start of the lost segment.
-class LostUploadedSegment : public ::testing::TestWithParam<bool> {};
+/// A tiered log has lost its first segment, which is uploaded. The parameter is whether the
+/// checkpoint still has an entry for that segment's start.
+class LostUploadedSegment : public ::testing::TestWithParam<bool> {
+ protected:
+  static LogOptions keeping_segments() {
+    LogOptions options = tiered_options();
+    options.local_retention_bytes = -1;
+    options.local_retention_ms = -1;
+    return options;
+  }
 
-TEST_P(LostUploadedSegment, IsNotTakenForKafkasHistory) {
-  LogOptions options = tiered_options();
-  options.local_retention_bytes = -1;
-  options.local_retention_ms = -1;
-  TieredNode node(std::make_shared<SimBucket>(), options);
-  ASSERT_OK(node.log->assign_leader_epoch(0));
-  node.append_segments(2);
-  ASSERT_OK(node.log->sync_remote());
-  ASSERT_OK(node.machine.store().close());
-  ASSERT_OK(node.machine.disk().remove_file("/data/orders-0/00000000000000000000.log"));
-  const std::string starts = GetParam() ? "0\n1\norders 0 0\n" : "0\n0\n";
-  ASSERT_OK(node.machine.disk().write_file("/data/log-start-offset-checkpoint",
-                                           std::as_bytes(std::span(starts))));
-  ASSERT_OK(node.reopen());
-  EXPECT_EQ(read_values(*node.log, 0), (Values{"0:0", "1:1", "2:2", "3:3"}));
-  ASSERT_OK(node.log->set_options({.remote_delete_on_disable = true}));
-  ASSERT_OK(node.log->sync_remote());
+  void SetUp() override {
+    for (const LeaderEpoch epoch : {0, 1}) {
+      ASSERT_OK(node_.log->assign_leader_epoch(epoch));
+      node_.append_segments(1);
+    }
+    ASSERT_OK(node_.log->sync_remote());
+    ASSERT_OK(node_.machine.store().close());
+    lost_ = node_.machine.disk().read_file(segment_).value();
+    ASSERT_OK(node_.machine.disk().remove_file(segment_));
+    const std::string starts = GetParam() ? "0\n1\norders 0 0\n" : "0\n0\n";
+    ASSERT_OK(node_.machine.disk().write_file("/data/log-start-offset-checkpoint",
+                                              std::as_bytes(std::span(starts))));
+  }
 
-  ASSERT_OK(node.log->set_options(options));
+  void expect_tiering_to_resume() {
+    ASSERT_OK(node_.log->sync_remote());
+    ASSERT_OK(node_.log->set_options(keeping_segments()));
+    EXPECT_EQ(read_values(*node_.log, 2), (Values{"2:2", "3:3"}));
+  }
 
-  EXPECT_EQ(read_values(*node.log, 2), (Values{"2:2", "3:3"}));
+  const std::string segment_ = "/data/orders-0/00000000000000000000.log";
+  const LogOptions untiered_{.remote_delete_on_disable = true};
+  std::vector<std::byte> lost_;
+  TieredNode node_{std::make_shared<SimBucket>(), keeping_segments()};
+};
+
+TEST_P(LostUploadedSegment, IsGivenUpWhenTieringIsTurnedOff) {
+  ASSERT_OK(node_.reopen());
+  EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1", "2:2", "3:3"}));
+
+  ASSERT_OK(node_.log->set_options(untiered_));
+
+  expect_tiering_to_resume();
+}
+
+TEST_P(LostUploadedSegment, IsGivenUpByAnOpenThatTurnsTieringOff) {
+  ASSERT_OK(node_.machine.start({"/data"}));
+
+  node_.log = node_.machine.store().open_log(kTieredLog.name, untiered_).value();
+
+  expect_tiering_to_resume();
+}
+
+TEST_P(LostUploadedSegment, CanBePutBackWithItsEpochUntilThen) {
+  ASSERT_OK(node_.reopen());
+  ASSERT_OK(node_.machine.store().close());
+
+  ASSERT_OK(node_.machine.disk().write_file(segment_, lost_));
+  ASSERT_OK(node_.reopen());
+  ASSERT_OK(node_.log->set_options(untiered_));
+
+  EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1", "2:2", "3:3"}));
+  EXPECT_EQ(node_.log->end_offset_for_epoch(0).value().end_offset, 2);
 }
 
 INSTANTIATE_TEST_SUITE_P(Checkpoint, LostUploadedSegment, ::testing::Bool());

@@ -101,6 +101,13 @@ Status mark_segments_deleted(FileSystem& files, const std::string& directory,
   return files.sync_directory(directory);
 }
 
+/// Whether the log's checkpoint entry or its leader epochs begin below `local_start`.
+bool records_earlier_start(const DataDir& data_dir, const LogMetadata& metadata,
+                           Offset local_start) {
+  const std::optional<Offset> stored = data_dir.stored_log_start(metadata.name(), local_start);
+  return recorded_log_start(local_start, stored, metadata.epochs()) < local_start;
+}
+
 }  // namespace
 
 // NOLINTNEXTLINE(readability-function-size): one reference for each part that it uses.
@@ -498,10 +505,8 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
   // up to that segment changes nothing locally, but must still be stored, to give up the remote
   // records.
   const Offset first = segments_.local_start().offset;
-  const bool ends_history =
-      !copy_.is_tiered() && offset == first &&
-      recorded_log_start(first, env_.data_dir->stored_log_start(metadata_.name(), first),
-                         metadata_.epochs()) < first;
+  const bool ends_history = !copy_.is_tiered() && offset == first &&
+                            records_earlier_start(*env_.data_dir, metadata_, first);
   if (offset <= first && !ends_history)
     co_return copy_.is_tiered() ? offset : segments_.local_start().offset;
   ONCELOG_CO_TRY(co_await raise_log_start(offset));
@@ -513,7 +518,12 @@ Task<Status> Retention::store_visible_start() {
   ONCELOG_CO_TRY(lifecycle_.check_writable());
   const ManifestCopy::Ptr copy = copy_.get();
   const Offset start = copy ? std::min(copy->start, segments_.high_watermark()) : 0;
-  if (start > segments_.local_start().offset) co_return co_await raise_log_start(start);
+  const Offset first = segments_.local_start().offset;
+  if (start > first) co_return co_await raise_log_start(start);
+  // If uploaded first segments are missing locally, the log still records their start. Without the
+  // bucket, their offsets would pass for records in Kafka's tiered storage.
+  if (copy && copy->end >= first && records_earlier_start(*env_.data_dir, metadata_, first))
+    co_return co_await raise_log_start(first);
   co_return co_await completion(
       [&](const Done& done) { derived_files_.write_offset_checkpoints(done); });
 }
