@@ -480,6 +480,8 @@ Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptio
   ONCELOG_CO_TRY(saved);
 
   ONCELOG_CO_TRY(lifecycle_.check_open());
+  if (plan->after_settings == ManifestEdit::kEmptyForDeletion)
+    ONCELOG_CO_TRY(co_await retention_.give_up_lost_start());
   if (lowers_durability(options)) {
     // A sidecar written during a reload would describe data that is being discarded.
     ONCELOG_CO_TRY(co_await gate_.until_resumed());

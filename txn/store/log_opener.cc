@@ -698,11 +698,6 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (plan->refusal) return *plan->refusal;
   if (data_dir.replayed_journal().is_synced(name)) trust_synced_replay(*plan);
   ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
-  // While the log stays tiered, missing first segments can still be put back.
-  const bool ends_tiering =
-      opening.manifest.changes_tiering() && !opening.options.remote_storage_enable;
-  ONCELOG_TRY_ASSIGN(const bool skips_start,
-                     ends_tiering ? skip_uploaded_start(files, name, *plan) : Result<bool>(false));
   ONCELOG_TRY_ASSIGN(opening.losses, record_committed_losses(files, *plan, opening.options));
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);
@@ -720,7 +715,6 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
       opening.defers_syncs && !plan->read_only && std::exchange(plan->write_epochs, false);
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
   ONCELOG_TRY(record_set_aside(data_dir, name, checkpointed));
-  if (skips_start) data_dir.set_log_start(name, loaded.log_start);
   if (defers_epochs) {
     const FileChange epochs = epoch_file_change(loaded.epochs.encode());
     ONCELOG_TRY(loaded.unsynced

@@ -78,12 +78,6 @@ class LostUploadedSegment : public ::testing::TestWithParam<bool> {
                                               std::as_bytes(std::span(starts))));
   }
 
-  void expect_tiering_to_resume() {
-    ASSERT_OK(node_.log->sync_remote());
-    ASSERT_OK(node_.log->set_options(keeping_segments()));
-    EXPECT_EQ(read_values(*node_.log, 2), (Values{"2:2", "3:3"}));
-  }
-
   const std::string segment_ = "/data/orders-0/00000000000000000000.log";
   const LogOptions untiered_{.remote_delete_on_disable = true};
   std::vector<std::byte> lost_;
@@ -96,19 +90,17 @@ TEST_P(LostUploadedSegment, IsGivenUpWhenTieringIsTurnedOff) {
 
   ASSERT_OK(node_.log->set_options(untiered_));
 
-  expect_tiering_to_resume();
+  ASSERT_OK(node_.log->sync_remote());
+  ASSERT_OK(node_.log->set_options(keeping_segments()));
+  EXPECT_EQ(read_values(*node_.log, 2), (Values{"2:2", "3:3"}));
 }
 
-TEST_P(LostUploadedSegment, IsGivenUpByAnOpenThatTurnsTieringOff) {
-  ASSERT_OK(node_.machine.start({"/data"}));
-
-  node_.log = node_.machine.store().open_log(kTieredLog.name, untiered_).value();
-
-  expect_tiering_to_resume();
-}
-
-TEST_P(LostUploadedSegment, CanBePutBackWithItsEpochUntilThen) {
+TEST_P(LostUploadedSegment, CanBePutBackWithItsEpochAfterAFailedSwitch) {
   ASSERT_OK(node_.reopen());
+  const std::string obstacle = "/data/orders-0/oncelog.tmp.oncelog.settings";
+  ASSERT_OK(node_.machine.io().files().make_directory(obstacle));
+  ASSERT_FALSE(node_.log->set_options(untiered_).ok());
+  ASSERT_OK(node_.machine.io().files().remove_directory(obstacle));
   ASSERT_OK(node_.machine.store().close());
 
   ASSERT_OK(node_.machine.disk().write_file(segment_, lost_));

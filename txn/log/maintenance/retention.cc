@@ -518,14 +518,19 @@ Task<Status> Retention::store_visible_start() {
   ONCELOG_CO_TRY(lifecycle_.check_writable());
   const ManifestCopy::Ptr copy = copy_.get();
   const Offset start = copy ? std::min(copy->start, segments_.high_watermark()) : 0;
-  const Offset first = segments_.local_start().offset;
-  if (start > first) co_return co_await raise_log_start(start);
-  // If uploaded first segments are missing locally, the log still records their start. Without the
-  // bucket, their offsets would pass for records in Kafka's tiered storage.
-  if (copy && copy->end >= first && records_earlier_start(*env_.data_dir, metadata_, first))
-    co_return co_await raise_log_start(first);
+  if (start > segments_.local_start().offset) co_return co_await raise_log_start(start);
   co_return co_await completion(
       [&](const Done& done) { derived_files_.write_offset_checkpoints(done); });
+}
+
+Task<Status> Retention::give_up_lost_start() {
+  ONCELOG_CO_TRY(co_await gate_.until_resumed());
+  const ManifestCopy::Ptr copy = copy_.get();
+  const Offset first = segments_.local_start().offset;
+  if (!copy || copy->end < first || !records_earlier_start(*env_.data_dir, metadata_, first))
+    co_return Status();
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  co_return co_await raise_log_start(first);
 }
 
 /// Makes `start` durable first, so that the records hidden from readers cannot reappear.

@@ -55,6 +55,10 @@ class Retention {
   /// A failed deletion can leave another log start offset in the checkpoint than readers see. This
   /// stores theirs. REQUIRES: the caller's admission excludes retention.
   Task<Status> store_visible_start();
+  /// If uploaded first segments are missing locally, the log still records their start, which
+  /// would pass for records in Kafka's tiered storage. This raises it to the first segment.
+  /// REQUIRES: the same, and the stored settings have given up the records in the bucket.
+  Task<Status> give_up_lost_start();
   /// Frees the space of the records below the log start. Returns the next deadline.
   std::int64_t tick();
   /// Does the work of `tick` without its delays, and with `applies_limits` also that of

@@ -10,7 +10,6 @@
 #include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/message_text.h"
-#include "txn/log/remote/kafka_history.h"
 #include "txn/log/settings/settings_file.h"
 #include "txn/log/state/damage_monitor.h"
 
@@ -114,18 +113,6 @@ Result<RecoveryPlanPtr> skip_uploaded_damage(
         "once `oncelog remote verify` passes");
   }
   return plan;
-}
-
-Result<bool> skip_uploaded_start(FileSystem& files, const TopicPartition& name,
-                                 RecoveryPlan& plan) {
-  const Offset start = plan.log_start;
-  if (plan.read_only ||
-      recorded_log_start(start, plan.checkpointed.log_start, plan.epochs) == start)
-    return false;
-  ONCELOG_TRY_ASSIGN(const auto uploaded, read_uploaded_part(files, plan.directory, name));
-  if (!uploaded || uploaded->end < start) return false;
-  if (plan.epochs.truncate_from_start(start)) plan.write_epochs = true;
-  return true;
 }
 
 }  // namespace oncelog

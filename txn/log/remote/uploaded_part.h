@@ -30,9 +30,4 @@ Result<RecoveryPlanPtr> skip_uploaded_damage(
     FileSystem& files, const std::string& directory, const TopicPartition& name,
     CheckpointedState& checkpointed, const std::function<Result<RecoveryPlanPtr>()>& analyse_log);
 
-/// For an open that turns tiered storage off. If uploaded first segments are missing, makes `plan`
-/// drop their leader epochs, as retention does, and returns true. The caller then stores the plan's
-/// log start, so that those offsets do not pass for records in Apache Kafka's tiered storage.
-Result<bool> skip_uploaded_start(FileSystem& files, const TopicPartition& name, RecoveryPlan& plan);
-
 }  // namespace oncelog
