@@ -480,8 +480,6 @@ Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptio
   ONCELOG_CO_TRY(saved);
 
   ONCELOG_CO_TRY(lifecycle_.check_open());
-  if (plan->after_settings == ManifestEdit::kEmptyForDeletion)
-    ONCELOG_CO_TRY(co_await retention_.give_up_lost_start());
   if (lowers_durability(options)) {
     // A sidecar written during a reload would describe data that is being discarded.
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
@@ -491,8 +489,16 @@ Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptio
     ONCELOG_CO_TRY(
         co_await completion([&](const Done& done) { checkpoint_scheduler_.save_sidecar(done); }));
   }
+  const ManifestCopy::Ptr copy = copy_.get();
+  const bool deletes_all_before_start = plan->after_settings == ManifestEdit::kEmptyForDeletion &&
+                                        copy && copy->end >= segments_.local_start().offset;
   ONCELOG_CO_TRY(
       co_await completion([&](const Done& done) { copy_.finish_switch(*plan, options, done); }));
+  if (deletes_all_before_start) {
+    // This comes last, because until here the switch can be undone. It must not fail the switch.
+    const Status raised = co_await retention_.give_up_lost_start();
+    if (!raised.ok()) env_.notify(StoreEvent::Kind::kWarning, name(), to_string(raised.error()));
+  }
   co_return lifecycle_.check_open();
 }
 

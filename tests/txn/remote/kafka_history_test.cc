@@ -97,10 +97,13 @@ TEST_P(LostUploadedSegment, IsGivenUpWhenTieringIsTurnedOff) {
 
 TEST_P(LostUploadedSegment, CanBePutBackWithItsEpochAfterAFailedSwitch) {
   ASSERT_OK(node_.reopen());
-  const std::string obstacle = "/data/orders-0/oncelog.tmp.oncelog.settings";
-  ASSERT_OK(node_.machine.io().files().make_directory(obstacle));
-  ASSERT_FALSE(node_.log->set_options(untiered_).ok());
-  ASSERT_OK(node_.machine.io().files().remove_directory(obstacle));
+  for (const char* const file : {"oncelog.settings", "oncelog.manifest"}) {
+    const std::string obstacle = std::string("/data/orders-0/oncelog.tmp.") + file;
+    ASSERT_OK(node_.machine.io().files().make_directory(obstacle));
+    ASSERT_FALSE(node_.log->set_options(untiered_).ok());
+    ASSERT_OK(node_.machine.io().files().remove_directory(obstacle));
+    ASSERT_OK(node_.log->set_options(keeping_segments()));
+  }
   ASSERT_OK(node_.machine.store().close());
 
   ASSERT_OK(node_.machine.disk().write_file(segment_, lost_));

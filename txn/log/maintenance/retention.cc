@@ -525,10 +525,8 @@ Task<Status> Retention::store_visible_start() {
 
 Task<Status> Retention::give_up_lost_start() {
   ONCELOG_CO_TRY(co_await gate_.until_resumed());
-  const ManifestCopy::Ptr copy = copy_.get();
   const Offset first = segments_.local_start().offset;
-  if (!copy || copy->end < first || !records_earlier_start(*env_.data_dir, metadata_, first))
-    co_return Status();
+  if (!records_earlier_start(*env_.data_dir, metadata_, first)) co_return Status();
   ONCELOG_CO_TRY(lifecycle_.check_writable());
   co_return co_await raise_log_start(first);
 }
