@@ -17,7 +17,7 @@ struct CodeRow {
   std::int16_t kafka;  // Kafka protocol guide, "Error codes"
 };
 
-constexpr std::array<CodeRow, 43> kCodes{{
+constexpr std::array<CodeRow, 45> kCodes{{
     {ErrorCode::kIo, "KAFKA_STORAGE_ERROR", 56},
     {ErrorCode::kDiskFull, "DISK_FULL", 56},
     {ErrorCode::kDamaged, "DAMAGED", 56},
@@ -61,13 +61,15 @@ constexpr std::array<CodeRow, 43> kCodes{{
     {ErrorCode::kRemoteCorrupt, "REMOTE_CORRUPT", 56},
     {ErrorCode::kInvalidTopic, "INVALID_TOPIC_EXCEPTION", 17},
     {ErrorCode::kNotEnoughReplicas, "NOT_ENOUGH_REPLICAS", 19},
+    {ErrorCode::kOffsetConflict, "OFFSET_CONFLICT", 87},
+    {ErrorCode::kOutcomeUnknown, "OUTCOME_UNKNOWN", 56},
 }};
 
 constexpr bool rows_are_in_enum_order() {
   for (std::size_t i = 0; i < kCodes.size(); ++i) {
     if (static_cast<std::size_t>(kCodes[i].code) != i) return false;
   }
-  return static_cast<std::size_t>(ErrorCode::kNotEnoughReplicas) + 1 == kCodes.size();
+  return static_cast<std::size_t>(ErrorCode::kOutcomeUnknown) + 1 == kCodes.size();
 }
 static_assert(rows_are_in_enum_order());
 

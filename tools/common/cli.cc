@@ -197,6 +197,8 @@ int exit_code_of(const Error& error) {
     case ErrorCode::kUnknownLeaderEpoch:
     case ErrorCode::kInvalidTopic:
     case ErrorCode::kNotEnoughReplicas:
+    case ErrorCode::kOffsetConflict:
+    case ErrorCode::kOutcomeUnknown:
     case ErrorCode::kPolicyViolation:
     case ErrorCode::kLocked:
     case ErrorCode::kBusy:

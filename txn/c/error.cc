@@ -115,6 +115,10 @@ std::int32_t c_code_of(ErrorCode code) {
       return ONCELOG_ERR_INVALID_TOPIC;
     case ErrorCode::kNotEnoughReplicas:
       return ONCELOG_ERR_NOT_ENOUGH_REPLICAS;
+    case ErrorCode::kOffsetConflict:
+      return ONCELOG_ERR_OFFSET_CONFLICT;
+    case ErrorCode::kOutcomeUnknown:
+      return ONCELOG_ERR_OUTCOME_UNKNOWN;
   }
   return ONCELOG_ERR_INTERNAL;
 }
@@ -155,7 +159,7 @@ int32_t oncelog_error_kafka_code(const oncelog_error* error) {
 
 int32_t oncelog_response_error_of(int32_t code, int16_t api_key, int16_t api_version,
                                   int32_t is_replicated) {
-  for (int i = 0; i <= static_cast<int>(oncelog::ErrorCode::kNotEnoughReplicas); ++i) {
+  for (int i = 0; i <= static_cast<int>(oncelog::ErrorCode::kOutcomeUnknown); ++i) {
     const auto known = static_cast<oncelog::ErrorCode>(i);
     if (oncelog::c::c_code_of(known) != code) continue;
     return response_error_of(known, static_cast<oncelog::KafkaApi>(api_key), api_version,

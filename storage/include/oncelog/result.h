@@ -69,6 +69,9 @@ enum class ErrorCode : std::uint8_t {
   /// The response to a Produce request whose transaction cannot be verified now. Kafka uses this
   /// code because clients of every version retry it.
   kNotEnoughReplicas,
+  // Errors of conditional and atomic appends.
+  kOffsetConflict,  ///< the log does not end at the expected offset; `offset` is its end
+  kOutcomeUnknown,  ///< an atomic append is stored in all its logs or in none; read to find out
 };
 
 /// The name that tools print: Kafka's where one exists, such as "OUT_OF_ORDER_SEQUENCE_NUMBER", and

@@ -25,6 +25,14 @@ struct AppendOptions {
   /// For the form with a callback: a worker validates a batch that needs a codec, or a replica's
   /// append of over 256 KiB. Later appends, flushes, truncations and epoch changes of the log wait.
   bool validate_in_background = false;
+  /// Append only if the log ends here, so that the first record gets this offset. The end counts
+  /// markers, aborted records and the appends that are accepted but not yet acknowledged. A
+  /// duplicate succeeds whatever the end is. Otherwise a mismatch fails with kOffsetConflict, once
+  /// the earlier appends have settled, and an undecided transaction in the log with kBusy.
+  ///
+  /// Only a log's sole writer may pipeline such appends: if the first fails, another writer's
+  /// records can make the second match.
+  std::optional<Offset> expected_offset = {};
 };
 
 struct AppendResult {

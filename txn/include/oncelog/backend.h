@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,21 @@ struct BackendOptions {
   OffsetStoreOptions offsets = {};
   CoordinatorOptions coordinator = {};
 };
+
+/// The records for one log in `Backend::append_atomically`. They form one batch.
+struct AtomicAppend {
+  std::shared_ptr<Log> log;
+  std::vector<RecordInput> records;            ///< one without a timestamp gets the current time
+  std::optional<Offset> expected_offset = {};  ///< as in AppendOptions
+};
+
+struct AtomicAppendResult {
+  Offset first_offset = kNoOffset;  ///< of the first record
+  Offset end_offset = kNoOffset;    ///< after the transaction's marker; the next expected offset
+};
+
+/// One result for each AtomicAppend, in order.
+using AtomicAppendResults = Result<std::vector<AtomicAppendResult>>;
 
 /// A store with open logs, and the optional components built on it.
 struct Backend {
@@ -67,6 +83,22 @@ struct Backend {
   static Result<Backend> open_at(const std::string& path,
                                  const std::vector<TopicOptions>& topics = {},
                                  std::function<void(const StoreEvent&)> listener = nullptr);
+  /// Durably appends to several logs, so that readers with kReadCommitted see all the records or
+  /// none, also after a crash. On disk it is a Kafka transaction, whose marker takes one more
+  /// offset in each log. The records are copied.
+  ///
+  /// Errors, after which no such reader sees any of the records:
+  /// - kInvalidArgument: the list or an entry's `records` is empty, a log is null, listed twice or
+  ///   of another store, `coordinator` is null, or there is an expected offset and the logs are on
+  ///   different shards.
+  /// - kOffsetConflict: `Error::path` is that log's directory, and `Error::offset` its end.
+  /// - The others of Log::append.
+  ///
+  /// With kOutcomeUnknown, the next `open` at the latest decides between all and none.
+  AtomicAppendResults append_atomically(const std::vector<AtomicAppend>& appends) const;
+  /// Does not block, and is allowed in a callback. `done` runs as the callbacks of a Log do.
+  void append_atomically(const std::vector<AtomicAppend>& appends,
+                         std::function<void(AtomicAppendResults)> done) const;
   /// Copies all logs as of one instant, while producers and consumers continue.
   /// Errors: those of Store::back_up.
   Status back_up(const std::string& data_dir) const;

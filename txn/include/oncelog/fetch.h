@@ -49,6 +49,9 @@ struct FetchRequest {
   /// If `offset` is below `Log::file_end`, end the page there. File ranges for the later batches
   /// would need a temporary file.
   bool stop_at_file_end = false;
+  /// End the page before the first batch that starts at or after this offset. The last batch may
+  /// still have later records.
+  std::optional<Offset> end_offset = {};
 };
 
 /// The outcome of a batch's transaction at the time of the fetch.

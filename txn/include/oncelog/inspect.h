@@ -21,6 +21,7 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/partition_files.h"
 #include "oncelog/record_batch.h"
+#include "oncelog/record_read.h"
 #include "oncelog/recovery_report.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -51,11 +52,6 @@ struct PartitionLayout {
   std::vector<PartitionFile> segments;   ///< by base offset; may include a completed .log.swap
   std::vector<PartitionFile> snapshots;  ///< by offset
   std::optional<Offset> sidecar_offset;  ///< the checkpoint stored in oncelog.sidecar
-};
-
-struct RecordReadOptions {
-  std::optional<Offset> from = {};  ///< default: the log start offset
-  Isolation isolation = Isolation::kReadCommitted;
 };
 
 /// The options that the settings stored in a partition directory put in force, as
@@ -106,8 +102,7 @@ class PartitionInspector {
 
   Result<LsoExplanation> explain_lso() const;
 
-  /// Returns whether to continue. The record is valid only during the call.
-  using RecordVisitor = std::function<bool(const RecordView&)>;
+  using RecordVisitor = oncelog::RecordVisitor;
   /// Streams the records that a consumer with the given isolation level would receive, and returns
   /// the offset from which to continue. Errors, possibly after some records were visited:
   /// - kOffsetOutOfRange: `from` is below the log start offset or above the log end offset.

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "oncelog/append.h"
 #include "oncelog/buffer.h"
@@ -18,6 +19,7 @@
 #include "oncelog/log_options.h"
 #include "oncelog/log_state.h"
 #include "oncelog/record_batch.h"
+#include "oncelog/record_read.h"
 #include "oncelog/recovery_report.h"
 #include "oncelog/remote.h"
 #include "oncelog/result.h"
@@ -109,6 +111,27 @@ class Log {
   Log& operator=(const Log&) = delete;
   ~Log();
 
+  /// Appends one record, whose bytes are copied. Without a timestamp it gets the current time.
+  /// Errors: those of `append`.
+  Result<AppendResult> append_record(const RecordInput& record, const AppendOptions& options = {});
+  void append_record(const RecordInput& record, const AppendOptions& options, AppendCallback done);
+  /// The same for several records. They form one batch, so all or none are stored.
+  ///
+  /// Errors:
+  /// - kInvalidArgument: `records` is empty, or the origin is not kClient.
+  /// - Those of `append`.
+  Result<AppendResult> append_records(const std::vector<RecordInput>& records,
+                                      const AppendOptions& options = {});
+  void append_records(const std::vector<RecordInput>& records, const AppendOptions& options,
+                      AppendCallback done);
+  /// Visits the selected records in offset order on the calling thread, and returns the offset
+  /// from which to continue. It does not wait for new records; `when` does.
+  ///
+  /// Errors, possibly after some records were visited:
+  /// - kInvalidArgument: `visit` is null, or `end`, `count` or `last` is negative.
+  /// - Those of `fetch` and of RecordReader.
+  Result<Offset> read(const RecordReadOptions& options, const RecordVisitor& visit) const;
+
   /// Appends one batch, or several with AppendOrigin::kReplica. Successful appends complete in
   /// offset order, once they have the requested durability. A rejected append stores nothing. If
   /// its error is one that Kafka's clients retry, the log acts as after `note_refusal`.
@@ -139,6 +162,7 @@ class Log {
   /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
   /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
   /// - kOffsetOutOfRange: the offset would overflow.
+  /// - kOffsetConflict, kBusy: see `AppendOptions::expected_offset`.
   /// - kBusy: the append queue of the log or the store is full. Or a failed write has dropped the
   ///   transaction's first batch since this one was verified; verify again before the retry.
   ///   Or the original of a possible duplicate cannot be read at present.
@@ -240,7 +264,8 @@ class Log {
 
   /// Durably advances the log start offset and returns it. -1 means the high watermark. With
   /// `StoreOptions::background`, segments below it are deleted about a second later, and their
-  /// files after file.delete.delay.ms.
+  /// files after file.delete.delay.ms. It costs one sync. In a replica, a tiered log or a store
+  /// with several data directories, it instead rewrites a file that lists every log.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is above the high watermark or below -1.

@@ -91,6 +91,9 @@ struct LogOptions {
   /// records that are only in the bucket
   bool remote_delete_on_disable = false;
 
+  /// user.data: up to 4,096 bytes of any value, which are stored with the log and not interpreted
+  std::string user_data = {};
+
   Visibility effective_visibility() const {
     if (visibility) return *visibility;
     return durability == Durability::kDurable ? Visibility::kDurable : Visibility::kWritten;

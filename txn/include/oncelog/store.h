@@ -210,7 +210,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kAlreadyExists: the log exists, open or not.
   std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
   /// As `create_logs`, but does not block and is allowed in a callback. These calls and those of
-  /// `delete_logs_async` run one at a time, in order. `close` waits for them.
+  /// `delete_logs_async` take effect in order, and waiting ones share their flushes. `close` waits
+  /// for them.
   void create_logs_async(std::vector<NewLog> new_logs,
                          std::function<void(std::vector<OpenOutcome>)> done);
 

@@ -1,0 +1,1 @@
+// Applies RecordReadOptions to any source of batches.

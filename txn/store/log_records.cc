@@ -1,0 +1,1 @@
+// The calls of Log that take and return records instead of batches.
