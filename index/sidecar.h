@@ -1,9 +1,9 @@
 // oncelog.sidecar: a verified summary of a partition, which lets the log open without a scan.
 //
 // The segments take precedence: every position in the sidecar is checked against them on open
-// (docs/internals/recovery.md#the-sidecar). Deleting it only slows the next open, reduces the
-// duplicate window, and widens what counts as a torn or holed tail. Format:
-// docs/internals/file-formats.md#sidecar.
+// (docs/internals/recovery.md#the-sidecar). Deleting it slows the next open, reduces the duplicate
+// window, and widens what counts as a torn or holed tail. After a crash, it can also be the only
+// record of the last `delete_records`. Format: docs/internals/file-formats.md#sidecar.
 #pragma once
 
 #include <array>

@@ -16,6 +16,8 @@ constexpr std::size_t kRecordFirstAt = 8;
 constexpr std::size_t kRecordCountsAt = 16;
 constexpr std::size_t kRecordStateBytesAt = 24;
 constexpr std::size_t kRecordEntriesAt = 28;
+/// A state of this size is a log start offset. Every checkpoint is larger.
+constexpr std::size_t kStartStateBytes = sizeof(Offset);
 
 EntryCounts load_entry_counts(std::span<const std::byte> record, std::size_t at) {
   return {load_be<std::uint32_t>(record, at), load_be<std::uint32_t>(record, at + 4)};
@@ -54,7 +56,8 @@ StoredSidecar without_records(const Sidecar& sidecar, std::span<const std::byte>
 void pass_record(std::span<const std::byte> record, StoredSidecar& stored) {
   const EntryCounts counts = load_entry_counts(record, kRecordCountsAt);
   stored.bytes += std::ssize(record);
-  stored.state_bytes += load_be<std::uint32_t>(record, kRecordStateBytesAt);
+  const std::uint32_t state_bytes = load_be<std::uint32_t>(record, kRecordStateBytesAt);
+  stored.state_bytes += state_bytes == kStartStateBytes ? std::ssize(record) : state_bytes;
   stored.hash = load_be<std::uint64_t>(record);
   stored.entries.offsets += counts.offsets;
   stored.entries.times += counts.times;
@@ -94,7 +97,10 @@ bool apply_record(std::span<const std::byte> rest, SidecarFile& file) {
   if (state_position(counts) + state_bytes > rest.size()) return false;
   const auto record = rest.first(state_position(counts) + state_bytes);
   if (load_be<std::uint64_t>(record) != chained_hash(record, file.stored)) return false;
-  if (state_bytes > 0) {
+  if (state_bytes == kStartStateBytes) {
+    file.sidecar.log_start =
+        std::max(file.sidecar.log_start, load_be<Offset>(record.last(state_bytes)));
+  } else if (state_bytes > 0) {
     Result<Sidecar> state = decode_sidecar(record.last(state_bytes));
     if (!state.ok() || state->active.segment.base_offset != file.stored.base_offset) return false;
     state->sealed = std::move(file.sidecar.sealed);
@@ -117,9 +123,12 @@ bool apply_record(std::span<const std::byte> rest, SidecarFile& file) {
 
 }  // namespace
 
+bool StoredSidecar::needs_replacing() const {
+  return bytes == 0 || state_bytes > std::max(kOutdatedBytesMin, bytes / 4 * 3);
+}
+
 bool StoredSidecar::can_append(const Sidecar& next) const {
-  return bytes > 0 && state_bytes <= std::max(kOutdatedBytesMin, bytes / 4 * 3) &&
-         layout == layout_hash(next);
+  return !needs_replacing() && layout == layout_hash(next);
 }
 
 Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes) {
@@ -169,6 +178,18 @@ SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
     pass_record(record, stored);
     write.bytes.insert(write.bytes.end(), record.begin(), record.end());
   }
+  return write;
+}
+
+SidecarWrite encode_start_write(Offset log_start, StoredSidecar& stored) {
+  ONCELOG_ASSERT(stored.bytes > 0 && log_start >= 0);
+  SidecarWrite write{std::vector<std::byte>(kRecordEntriesAt + kStartStateBytes), stored.bytes};
+  const std::span<std::byte> record(write.bytes);
+  store_entry_counts(record, kRecordFirstAt, stored.entries);
+  store_be(record, kRecordStateBytesAt, static_cast<std::uint32_t>(kStartStateBytes));
+  store_be(record, kRecordEntriesAt, log_start);
+  store_be(record, 0, chained_hash(record, stored));
+  pass_record(record, stored);
   return write;
 }
 

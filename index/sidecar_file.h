@@ -1,12 +1,12 @@
 // The file oncelog.sidecar: an encoded Sidecar, followed by a record for each later checkpoint. A
 // record also has the entries that the active segment's .index and .timeindex lack, so most saves
-// are one small append.
+// are one small append. A record can instead have only a higher log start offset.
 //
 // The index files themselves are only replaced, because a torn append could leave zeros, which
 // recovery takes for Kafka's preallocation.
 //
 // INVARIANTS  A record changes neither the list of segments nor the window W. Losing one therefore
-// leaves a sidecar that is valid, with an earlier checkpoint.
+// leaves a sidecar that is valid, with an earlier checkpoint or start offset.
 // FORMAT  docs/internals/file-formats.md#later-checkpoints
 #pragma once
 
@@ -35,14 +35,16 @@ struct StoredSidecar {
   static constexpr std::int64_t kOutdatedBytesMin = 16 << 10;
 
   std::int64_t bytes = 0;          ///< of its valid part; 0: the next save replaces the file
-  std::int64_t state_bytes = 0;    ///< of the checkpoints in its records
+  std::int64_t state_bytes = 0;    ///< of the checkpoints in its records, and of start records
   std::uint64_t hash = 0;          ///< the last checksum
   std::uint64_t layout = 0;        ///< a hash of what records cannot change
   Offset base_offset = kNoOffset;  ///< of the active segment
   EntryCounts in_index_files = {};
   EntryCounts entries = {};  ///< in those files or in the records
 
-  /// Whether a record can describe `next`, and outdated ones do not yet make up most of the file.
+  /// Whether no record can be appended, or outdated ones make up most of the file.
+  bool needs_replacing() const;
+  /// Whether a record can describe `next`, and the file does not need replacing.
   bool can_append(const Sidecar& next) const;
 };
 
@@ -71,5 +73,8 @@ struct SidecarWrite {
 /// active segment; if they are null, no entries are saved.
 SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
                                   const TimeIndex* times, StoredSidecar& stored);
+/// The write that changes only the log start offset. Advances `stored` to its result.
+/// REQUIRES: `stored.bytes` is not 0.
+SidecarWrite encode_start_write(Offset log_start, StoredSidecar& stored);
 
 }  // namespace oncelog

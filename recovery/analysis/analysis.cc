@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "recovery/analysis/analyse_names.h"
+#include "recovery/analysis/log_start.h"
 #include "recovery/analysis/offset_overflow.h"
 #include "recovery/analysis/text_file_load.h"
 #include "recovery/plan/file_slice.h"
@@ -76,6 +77,11 @@ Result<RecoveryPlanPtr> Analysis::run() {
           {&plan_->names, opened, plan_->checkpointed.clean, plan_->checkpointed.recovery_point,
            plan_->checkpointed.log_start.value_or(0), plan_->epochs, unchanged_below_},
           std::move(plan_->sidecar)));
+  // A running writer's start can be past these segments, so `find_partition` reads it beforehand.
+  if (CheckpointedState& stored = plan_->checkpointed; !stored.in_use) {
+    const std::optional<Offset> start = log_start_of(stored.log_start, plan_->sidecar, opened);
+    plan_->is_start_from_sidecar = std::exchange(stored.log_start, start) != start;
+  }
   epochs_.compare_with_sidecar();
   ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);

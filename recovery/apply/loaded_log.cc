@@ -78,6 +78,7 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
                        !is_active_unlisted(*plan.sidecar.sidecar, out.segments.back());
   if (out.sidecar_covers) out.unsaved_bytes = plan.report.bytes_scanned;
   out.has_unsaved_times = plan.has_unsaved_times;
+  out.is_start_from_sidecar = plan.is_start_from_sidecar;
   out.stored_sidecar = plan.stored_sidecar;
   if (!out.sidecar_covers) out.stored_sidecar.bytes = 0;
   out.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();

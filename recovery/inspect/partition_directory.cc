@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "index/text_files.h"
+#include "recovery/analysis/log_start.h"
 #include "recovery/inspect/format_file.h"
 #include "recovery/inspect/journal_index.h"
 #include "storage/internal/own_files.h"
@@ -131,6 +132,12 @@ Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& 
         read_checkpointed_state(files, out.data_dir, *out.name, out.notes, &out.read_errors);
     out.checkpoints = {checkpointed.log_start, checkpointed.high_watermark,
                        checkpointed.recovery_point, checkpointed.clean};
+    if (const auto start = read_log_start(files, out.path, checkpointed); start.ok()) {
+      out.checkpoints.log_start = *start;
+    } else {
+      out.notes.push_back(to_string(start.error()));
+      out.read_errors.push_back(start.error());
+    }
   }
   // After the checkpoints, which can cover batches of a journal that was created meanwhile.
   ONCELOG_TRY_ASSIGN(out.has_journal, contains_journal(files, out.data_dir));

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "recovery/analysis/log_start.h"
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/journal_excerpt.h"
 #include "recovery/journal/journal_target.h"
@@ -167,9 +168,15 @@ Result<bool> PartitionView::has_only_grown(const PartitionDirectory& partition, 
   ONCELOG_TRY(same);
   if (!partition.name) return true;
   std::vector<std::string> notes;
-  const CheckpointedState now =
+  CheckpointedState now =
       read_checkpointed_state(watch_->base(), partition.data_dir, *partition.name, notes);
   const PartitionCheckpoints& before = partition.checkpoints;
+  // A truncation moves the start from the sidecar to the checkpoint file, so the earlier read may
+  // have found it in neither.
+  if (attempt == 1 && now.log_start > before.log_start) return false;
+  if (now.log_start < before.log_start) {
+    ONCELOG_TRY_ASSIGN(now.log_start, read_log_start(watch_->base(), partition.path, now));
+  }
   // The earlier read may have missed the entries because the log was in another data directory.
   if ((now.log_start && !before.log_start) || (now.high_watermark && !before.high_watermark))
     return false;

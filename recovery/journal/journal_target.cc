@@ -42,6 +42,7 @@
 #include <utility>
 
 #include "index/text_files.h"
+#include "recovery/analysis/log_start.h"
 #include "recovery/apply/writable_segment.h"
 #include "recovery/journal/entry_fit.h"
 #include "recovery/plan/sidecar_match.h"
@@ -126,6 +127,7 @@ JournalTarget::JournalTarget(FileSystem& files, const std::string& data_dir, Top
     : files_(files),
       directory_(data_dir + '/' + to_string(name)),
       log_start_(checkpointed.log_start.value_or(0)),
+      recovery_point_(checkpointed.recovery_point),
       files_to_hold_(files_to_hold),
       aside_(files, directory_) {
   result_.name = std::move(name);
@@ -402,6 +404,15 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
 }
 
 Status JournalTarget::set_aside(const JournalEntry& entry) {
+  // Restoring a deleted record is harmless, so only a loss is worth reading the sidecar.
+  if (!has_read_start_) {
+    CheckpointedState checkpointed;
+    checkpointed.recovery_point = recovery_point_;
+    checkpointed.log_start = log_start_;
+    ONCELOG_TRY_ASSIGN(const auto start, read_log_start(files_, directory_, checkpointed));
+    log_start_ = start.value_or(0);
+    has_read_start_ = true;
+  }
   if (is_below_log_start(entry)) return {};
   ONCELOG_TRY_ASSIGN(const bool has_expired, was_deleted_by_retention(entry));
   if (has_expired) return {};

@@ -114,7 +114,8 @@ class JournalTarget {
 
   FileSystem& files_;
   const std::string directory_;
-  const Offset log_start_;
+  Offset log_start_;
+  const std::optional<Offset> recovery_point_;
   std::atomic<std::int64_t>& files_to_hold_;
 
   Heads queued_;
@@ -128,6 +129,7 @@ class JournalTarget {
   std::optional<Offset> listed_from_;
   std::set<Offset> bases_;
   std::unique_ptr<Sidecar> sidecar_;  // read on first use; empty if the log has none
+  bool has_read_start_ = false;       // `log_start_` includes the sidecar's
   bool has_new_segment_ = false;
   bool has_diverged_ = false;  // the log has another history than the journal
   std::map<Offset, WrittenSegment> written_;

@@ -78,12 +78,13 @@ struct RecoveryPlan {
   std::vector<SegmentPlan> segments;  ///< all segments, including those that are removed
   std::vector<SplitPlan> splits;      ///< `segments` already lists their pieces
   std::optional<TruncationPlan> truncation;
-  std::size_t segments_kept = 0;    ///< length of the prefix of `segments` that is kept
-  bool reset_to_log_start = false;  ///< the log ends below its start and restarts empty there
-  bool lowers_floor = false;        ///< the log will end below its durable floor
-  bool removes_sidecar = false;     ///< it would not describe the recovered log
-  bool has_unsaved_times = false;   ///< see LoadedLog
-  std::optional<Error> refusal;     ///< the configured policy forbids opening the log
+  std::size_t segments_kept = 0;       ///< length of the prefix of `segments` that is kept
+  bool reset_to_log_start = false;     ///< the log ends below its start and restarts empty there
+  bool lowers_floor = false;           ///< the log will end below its durable floor
+  bool removes_sidecar = false;        ///< it would not describe the recovered log
+  bool has_unsaved_times = false;      ///< see LoadedLog
+  bool is_start_from_sidecar = false;  ///< see LoadedLog
+  std::optional<Error> refusal;        ///< the configured policy forbids opening the log
   bool read_only = false;
   std::vector<DamagedRange> damaged;
   /// Intact offsets before those ranges, in transactions whose marker may be in one. Ascending.

@@ -116,6 +116,7 @@ struct LoadedLog {
   bool sidecar_covers = false;
   /// Some producers got the current time. Unless that is saved, each crash renews them again.
   bool has_unsaved_times = false;
+  bool is_start_from_sidecar = false;  ///< the data directory's checkpoint lacks `log_start`
   std::int64_t unsaved_bytes = 0;  ///< that the next recovery would scan again with that sidecar
   StoredSidecar stored_sidecar;
   bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan

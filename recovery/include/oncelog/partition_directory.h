@@ -23,7 +23,8 @@ namespace oncelog {
 /// What a data directory records about one partition. An offset is empty if its file or entry is
 /// missing or unreadable.
 struct PartitionCheckpoints {
-  std::optional<Offset> log_start;       ///< log-start-offset-checkpoint
+  /// log-start-offset-checkpoint, or oncelog.sidecar if only that has the last deletion
+  std::optional<Offset> log_start;
   std::optional<Offset> high_watermark;  ///< replication-offset-checkpoint
   std::optional<Offset> recovery_point;  ///< recovery-point-offset-checkpoint
   bool clean_shutdown = false;           ///< the clean-shutdown marker exists
