@@ -3,8 +3,8 @@
 // A deletion or a move first gives a directory a suffix such as `-delete`, and then updates the
 // checkpoints. Such a directory therefore shows that an entry is outdated. Accepting the loss
 // creates an empty one, the *marker*, which works whether or not a store is open. A deletion that
-// cannot update a checkpoint leaves the same marker. Creating the log again removes it, or it would
-// hide the new log's loss.
+// does not update the checkpoints at once leaves the same marker. Creating the log again removes
+// it, or it would hide the new log's loss.
 //
 // THREADS  any thread; calls that take a `FileSystem` block.
 #pragma once

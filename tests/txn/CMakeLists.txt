@@ -101,6 +101,7 @@ oncelog_add_tests(oncelog_cost_tests unit
   cost/interrupted_work_test.cc
   cost/repeated_read_test.cc
   cost/restart_cost_test.cc
+  cost/stream_cost_test.cc
   cost/system_call_cost_test.cc
   cost/tick_cost_test.cc
   cost/tiered_rows.cc

@@ -346,6 +346,19 @@ void DataDir::set_log_start(const TopicPartition& name, Offset offset) {
   set(log_starts_, name, offset);
 }
 
+void DataDir::raise_log_start(const TopicPartition& name, Offset offset) {
+  if (offset > checkpointed_state_of(name).log_start.value_or(0)) set_log_start(name, offset);
+}
+
+bool DataDir::has_unsaved_log_start(const TopicPartition& name) const {
+  const std::lock_guard lock(mutex_);
+  return offset_in(log_starts_.saved, name) < offset_in(log_starts_.offsets, name);
+}
+
+Status DataDir::save_log_start(const TopicPartition& name) {
+  return has_unsaved_log_start(name) ? write() : Status{};
+}
+
 void DataDir::raise_log_start_max(const TopicPartition& name, Offset offset) {
   if (offset >= checkpointed_state_of(name).log_start_max) set(log_starts_copy_, name, offset);
 }
@@ -440,8 +453,40 @@ Status DataDir::forget(const TopicPartition& name) {
   return dirty() ? write() : Status{};
 }
 
+/// REQUIRES: `mutex_` is held.
+bool DataDir::are_entries_in_files(const TopicPartition& name) const {
+  const std::array files{&recovery_points_, &log_starts_,           &high_watermarks_, &cleaned_to_,
+                         &log_starts_copy_, &high_watermarks_copy_, &cleaned_to_copy_};
+  return std::ranges::any_of(files, [&name](const Checkpoint* file) {
+    return file->saved.contains(name) || file->attempted.contains(name);
+  });
+}
+
+void DataDir::erase_marked(const TopicPartition& name) {
+  erase(name);
+  {
+    const std::lock_guard lock(mutex_);
+    if (is_writing_ || are_entries_in_files(name)) {
+      marked_.insert(name);
+      return;
+    }
+  }
+  remove_marker(name);
+}
+
+/// After an error, the next startup or the next creation of the log removes it.
+void DataDir::remove_marker(const TopicPartition& name) {
+  static_cast<void>(files_.remove_directory(deletion_marker_path(options_.path, name)));
+}
+
+bool DataDir::may_store_erased(const TopicPartition& name) const {
+  const std::lock_guard lock(mutex_);
+  return marked_.contains(name) || are_entries_in_files(name);
+}
+
 bool DataDir::dirty() const {
   const std::lock_guard lock(mutex_);
+  if (!marked_.empty()) return true;
   for (const Checkpoint* checkpoint :
        {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_}) {
     if (checkpoint->version != checkpoint->saved_version) return true;
@@ -450,9 +495,9 @@ bool DataDir::dirty() const {
 }
 
 Status DataDir::reconcile(const TopicPartition& name) {
-  std::unique_lock lock(mutex_);
   // The other offsets may lag on disk, but a served log start offset must be durable.
-  bool differs = offset_in(log_starts_.saved, name) < offset_in(log_starts_.offsets, name);
+  bool differs = has_unsaved_log_start(name);
+  std::unique_lock lock(mutex_);
   for (const Checkpoint* file :
        {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_}) {
     const Offset stored = std::max(offset_in(file->saved, name), offset_in(file->attempted, name));
@@ -465,9 +510,21 @@ Status DataDir::reconcile(const TopicPartition& name) {
 Status DataDir::write() {
   const std::lock_guard writing(write_mutex_);
   ONCELOG_TRY(failure());
+  std::unique_lock lock(mutex_);
+  const std::set<TopicPartition> omitted = marked_;
+  is_writing_ = true;
+  lock.unlock();
   Status written = reserve_.run(Reserve::Use::kDirectory, [this] { return write_files(); });
   last_write_failed_ = !written.ok() && written.error().code != ErrorCode::kDiskFull;
-  if (written.ok()) guard_.create_if_postponed();
+  if (written.ok()) {
+    guard_.create_if_postponed();
+    for (const TopicPartition& name : omitted)
+      remove_marker(name);
+  }
+  lock.lock();
+  is_writing_ = false;
+  if (written.ok())
+    std::erase_if(marked_, [&](const TopicPartition& name) { return omitted.contains(name); });
   return written;
 }
 

@@ -119,6 +119,12 @@ class DataDir {
   std::optional<Offset> stored_log_start(const TopicPartition& name, Offset served) const;
   /// Pass kNoOffset for 0 or the first segment's base offset, which Kafka does not store either.
   void set_log_start(const TopicPartition& name, Offset offset);
+  /// As `set_log_start`, unless the entry is at least `offset`.
+  void raise_log_start(const TopicPartition& name, Offset offset);
+  /// Whether the checkpoint file has a lower start offset for the log than memory.
+  bool has_unsaved_log_start(const TopicPartition& name) const;
+  /// Calls `write` in that case.
+  Status save_log_start(const TopicPartition& name);
   /// Raises the copy of that offset alone.
   void raise_log_start_max(const TopicPartition& name, Offset offset);
   /// Pass kNoOffset for a log that advances its own high watermark. That removes the entry, except
@@ -145,6 +151,18 @@ class DataDir {
   void erase(const TopicPartition& name);
   /// Removes a log from the checkpoints and writes the files that have changed.
   Status forget(const TopicPartition& name);
+
+  /// Whether creating, trimming or deleting a log may leave the checkpoint files to a later
+  /// `write`. That needs the guard, which keeps Kafka from reading them meanwhile. With several
+  /// directories, an outdated entry could outlive the evidence against it.
+  bool defers_checkpoints() const { return defers_checkpoints_; }
+  /// Call before other threads use the directory, if it is its store's only one.
+  void defer_checkpoints_if_guarded() { defers_checkpoints_ = !guard_.is_postponed(); }
+  /// As `erase`, for a deleted log whose marker is durable; see missing_logs.h. The marker is
+  /// removed once the files omit the log.
+  void erase_marked(const TopicPartition& name);
+  /// Whether the files have or may get an entry for a log that was erased.
+  bool may_store_erased(const TopicPartition& name) const;
 
   /// Durably writes the checkpoint files that have changed. Uses the reserve if the disk is full.
   Status write();
@@ -199,6 +217,8 @@ class DataDir {
   Status read_meta_properties();
   Status write(Checkpoint& checkpoint, Checkpoint* first);
   Status write_files();
+  bool are_entries_in_files(const TopicPartition& name) const;
+  void remove_marker(const TopicPartition& name);
 
   FileSystem& files_;
   const Options options_;
@@ -232,6 +252,9 @@ class DataDir {
   Checkpoint log_starts_{kLogStartFile};
   Checkpoint high_watermarks_{kHighWatermarkFile};
   Checkpoint cleaned_to_{kCleanerFile};
+  bool defers_checkpoints_ = false;
+  bool is_writing_ = false;          // guarded by mutex_
+  std::set<TopicPartition> marked_;  // guarded by mutex_; deleted logs that the files may list
   bool writes_copies_ = false;
   /// The highest so far.
   Checkpoint log_starts_copy_{kLogStartsCopyFile, Checkpoint::Layout::kStateFile};

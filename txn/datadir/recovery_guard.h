@@ -32,6 +32,7 @@ class RecoveryGuard {
   /// The caller syncs the data directory. A full disk only postpones it, so that a store can open
   /// and free space.
   Status create(Reserve& reserve);
+  bool is_postponed() const { return is_postponed_; }
   void create_if_postponed();
   /// The caller syncs the data directory.
   Status remove();

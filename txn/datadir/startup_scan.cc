@@ -91,7 +91,7 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
     } else if (name->state == DirectoryState::kLive) {
       partitions_[name->partition].push_back(&data_dir);
     } else if (data_dir.is_maintenance() && name->state == DirectoryState::kDeleting) {
-      continue;
+      if (data_dir.guard().was_found()) kept_.push_back({&data_dir, path, name->partition});
     } else if (is_leftover(name->state, path)) {
       directories_.push_back({&data_dir, path, name->partition});
     } else {
@@ -102,7 +102,13 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
 
 bool StartupScan::has_directory(const DataDir& data_dir, const TopicPartition& name) const {
   const auto found = names_.find(&data_dir);
-  return found != names_.end() && found->second.contains(name);
+  if (found != names_.end() && found->second.contains(name)) return true;
+  // The suffix of a deleted log's directory can truncate a long topic name.
+  const auto is_renamed = [&](const Leftover& one) {
+    return one.data_dir == &data_dir &&
+           is_renamed_directory_of(one.path.substr(one.path.rfind('/') + 1), name);
+  };
+  return std::ranges::any_of(directories_, is_renamed) || std::ranges::any_of(kept_, is_renamed);
 }
 
 /// A `-future` directory without oncelog's marker belongs to Kafka and is kept.
@@ -143,6 +149,9 @@ void StartupScan::remove_leftovers() {
   });
   // Once the directory is gone, checkpoints that remained would suggest a lost partition.
   for (const Leftover& directory : directories_)
+    erase_checkpoints(directory);
+  // An offline tool keeps these, but Kafka must not start with the entries of a deleted log.
+  for (const Leftover& directory : kept_)
     erase_checkpoints(directory);
   const auto write_checkpoints = [&] {
     bool are_written = true;

@@ -60,6 +60,7 @@ class StartupScan {
   Found partitions_;
   std::map<const DataDir*, std::set<TopicPartition>> names_;
   std::vector<Leftover> directories_;  // deleted logs and incomplete copies
+  std::vector<Leftover> kept_;  // in maintenance, the logs that an interrupted writer had deleted
   std::vector<Leftover> temporary_files_;
 };
 

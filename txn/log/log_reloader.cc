@@ -281,6 +281,9 @@ Task<Status> LogReloader::recover_in_place() {
   const std::vector<SidecarSegment> summaries = summaries_below(end, segments_);
   const auto load = [&]() -> Result<LoadedLog> {
     if (confirm_move_) ONCELOG_TRY(confirm_move_());
+    // Recovery removes the sidecar of a log that ends below its start.
+    if (truncation.data_end < checkpointed.log_start)
+      ONCELOG_TRY(env_.data_dir->save_log_start(metadata_.name()));
     ONCELOG_TRY(truncate_segment_files(*env_.files, metadata_.directory(), truncation));
     return recover_log(*env_.files, metadata_.directory(), checkpointed, options, summaries);
   };

@@ -36,6 +36,11 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
     ONCELOG_TRY(directory_->guard().create(directory_->reserve()));
     ONCELOG_TRY(directory_->mark_unclean());
   }
+  // The repair may remove the sidecar, which can have the only record of the start offset.
+  if (const std::optional<Offset> start = partition.checkpoints.log_start) {
+    directory_->raise_log_start(name, *start);
+    ONCELOG_TRY(directory_->save_log_start(name));
+  }
   ONCELOG_TRY(record_table_truncation(*files_, *repair.plan));
   RecoveryEffects effects;
   effects.before_truncation = [&](Offset end) -> Status {

@@ -106,6 +106,10 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
     for (DataDir* const data_dir : started_)
       data_dir->note_data_loss();
   }
+  // An offline tool may have opened one directory of several, and a cluster's logs are replicas.
+  if (options_.data_dirs.size() == 1 && !catalog_.is_persistent() && !options_.maintenance &&
+      !options_.verify_identity)
+    started_.front()->defer_checkpoints_if_guarded();
   apply_catalog();
   if (!options_.maintenance) erase_checkpoints_elsewhere(logs);
   for (DataDir* const data_dir : started_) {

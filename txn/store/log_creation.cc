@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "storage/base/assert.h"
 #include "storage/base/xxh3.h"
@@ -44,13 +45,17 @@ Status stage_new_directory(Io& io, const DataDir& data_dir, bool shares_syncs,
   ONCELOG_TRY_ASSIGN(const std::string path, unused_staging_path(io, data_dir, directory.name));
   ONCELOG_TRY(files.make_directory(path));
   directory.path = path;
-  for (const std::string& empty : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
-    ONCELOG_TRY(files.open(path + '/' + empty, OpenMode::kCreateExclusive).status());
+  for (const std::string& name : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
+    ONCELOG_TRY(files.open(path + '/' + name, OpenMode::kCreateExclusive).status());
   if (directory.awaits_bucket) ONCELOG_TRY(mark_unconfirmed(files, path));
   if (!directory.settings.empty()) {
     ONCELOG_TRY(write_file(files, path + '/' + std::string(kSettingsFile), directory.settings,
                            !shares_syncs));
   }
+  Sidecar empty;
+  empty.active.unsynced_bytes_max = directory.unsynced_bytes_max;
+  ONCELOG_TRY(write_file(files, path + '/' + std::string(kSidecarFile), encode_sidecar(empty),
+                         !shares_syncs));
   // Kafka loads a `-delete` directory before removing it, so even here the file must not be torn.
   const std::string name(kPartitionMetadataFile);
   const std::string text = encode_partition_metadata(directory.topic_id);
@@ -97,10 +102,16 @@ std::vector<NewDirectories> by_data_dir(const NewDirectories& directories) {
 /// Makes the contents durable under temporary names. REQUIRES: all are in one data directory.
 void stage_together(Io& io, SharedSync& shared, const NewDirectories& directories) {
   DataDir& data_dir = *directories.front()->data_dir;
-  // Checkpoints may remain of an earlier log of the same name that was not deleted completely.
-  for (const NewDirectory* const directory : directories)
+  // The checkpoint files can still list an earlier log of the same name.
+  NewDirectories waiting;
+  for (NewDirectory* const directory : directories) {
+    const bool was_listed = data_dir.lists(directory->name);
     data_dir.erase(directory->name);
-  if (data_dir.dirty()) advance_all(directories, data_dir.write());
+    if (was_listed || data_dir.may_store_erased(directory->name) ||
+        !data_dir.defers_checkpoints() || directory->is_replica || directory->is_tiered)
+      waiting.push_back(directory);
+  }
+  if (!waiting.empty() && data_dir.dirty()) advance_all(waiting, data_dir.write());
 
   std::optional<SharedSync::Batch> batch;
   if (SharedSync::is_worthwhile(directories.size()))
@@ -125,36 +136,95 @@ void place_durably(FileSystem& files, const NewDirectories& directories) {
   }
 }
 
-}  // namespace
-
-void create_partition_directories(Io& io, SharedSync& shared,
-                                  std::vector<NewDirectory>& directories) {
+void create_together(Io& io, SharedSync& shared,
+                     const std::vector<std::vector<NewDirectory>*>& callers) {
   NewDirectories all;
-  std::map<std::string_view, const NewDirectory*> highest_of;
-  for (NewDirectory& directory : directories) {
-    all.push_back(&directory);
-    const NewDirectory*& highest = highest_of[directory.name.topic];
-    if (highest == nullptr || highest->name.partition < directory.name.partition)
-      highest = &directory;
-  }
   NewDirectories first;
   NewDirectories rest;
-  for (NewDirectory* const directory : all)
-    (highest_of.at(directory->name.topic) == directory ? first : rest).push_back(directory);
+  std::map<const NewDirectory*, const NewDirectory*> highest_for;
+  for (std::vector<NewDirectory>* const directories : callers) {
+    std::map<std::pair<std::size_t, std::string_view>, const NewDirectory*> highest_of;
+    for (const NewDirectory& one : *directories) {
+      const NewDirectory*& highest = highest_of[{one.call, one.name.topic}];
+      if (highest == nullptr || highest->name.partition < one.name.partition) highest = &one;
+    }
+    for (NewDirectory& one : *directories) {
+      const NewDirectory* const highest = highest_for[&one] =
+          highest_of[{one.call, one.name.topic}];
+      all.push_back(&one);
+      (highest == &one ? first : rest).push_back(&one);
+    }
+  }
 
   for (const NewDirectories& group : by_data_dir(all))
     stage_together(io, shared, group);
   place_durably(io.files(), first);
   advance_each(rest, [&](const NewDirectory& one) {
-    return one.is_replica ? Status() : highest_of.at(one.name.topic)->status;
+    return one.is_replica ? Status() : highest_for.at(&one)->status;
   });
   place_durably(io.files(), rest);
 
-  for (const NewDirectory& directory : directories) {
-    if (directory.is_placed || directory.path.empty()) continue;
+  for (const NewDirectory* const directory : all) {
+    if (directory->is_placed || directory->path.empty()) continue;
     // After a failure, the next startup removes it.
-    static_cast<void>(remove_partition_directory(io.files(), directory.path));
+    static_cast<void>(remove_partition_directory(io.files(), directory->path));
   }
+}
+
+}  // namespace
+
+/// With several data directories, one that stalls would delay the callers of the others.
+bool DirectoryCreator::can_share(const std::vector<NewDirectory>& directories) const {
+  if (!io_.has_threads() || directories.empty() || SharedSync::is_worthwhile(directories.size()))
+    return false;
+  const DataDir* const data_dir = directories.front().data_dir;
+  return data_dir != nullptr && data_dir->defers_checkpoints() &&
+         shared_.begin(data_dir->path(), data_dir->device()).has_value();
+}
+
+std::vector<DirectoryCreator::Caller*> DirectoryCreator::wait_for_turn(Caller& caller) {
+  constexpr std::size_t kAloneMax = 4;
+  MutexLock lock(mutex_);
+  waiting_.push_back(&caller);
+  for (; !caller.is_done; lock.wait(changed_)) {
+    if (caller.is_taken || is_group_running_) continue;
+    std::size_t count = 0;
+    for (const Caller* const one : waiting_)
+      count += one->directories->size();
+    if (SharedSync::is_worthwhile(count)) {
+      is_group_running_ = true;
+      for (Caller* const one : waiting_)
+        one->is_taken = true;
+      return std::exchange(waiting_, {});
+    }
+    if (running_alone_ < kAloneMax) {
+      ++running_alone_;
+      std::erase(waiting_, &caller);
+      return {&caller};
+    }
+  }
+  return {};
+}
+
+void DirectoryCreator::create(std::vector<NewDirectory>& directories) {
+  if (!can_share(directories)) return create_together(io_, shared_, {&directories});
+  Caller caller{&directories};
+  const std::vector<Caller*> served = wait_for_turn(caller);
+  if (served.empty()) return;
+  std::vector<std::vector<NewDirectory>*> lists;
+  lists.reserve(served.size());
+  for (const Caller* const one : served)
+    lists.push_back(one->directories);
+  create_together(io_, shared_, lists);
+  const MutexLock lock(mutex_);
+  if (caller.is_taken) {
+    is_group_running_ = false;
+  } else {
+    --running_alone_;
+  }
+  for (Caller* const one : served)
+    one->is_done = true;
+  changed_.notify_all();
 }
 
 }  // namespace oncelog

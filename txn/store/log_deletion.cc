@@ -7,7 +7,9 @@
 #include <string>
 #include <utility>
 
+#include "recovery/inspect/missing_logs.h"
 #include "storage/base/assert.h"
+#include "storage/internal/own_files.h"
 #include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/partition_directory.h"
 
@@ -19,8 +21,22 @@ struct LogDeletion {
   std::optional<RegisteredLog> claimed = {};
   LogLocation renamed = {};             // empty for an offline log
   DirectoryJournal* journal = nullptr;  // set once it knows that the log is being deleted
+  bool is_marked = false;               // so it does not wait for the offset checkpoints
   Status status = {};
 };
+
+/// Replicas and tiered logs wait for the offset checkpoints.
+bool may_defer_checkpoints(FileSystem& files, const TopicPartition& name,
+                           const RegisteredLog& log) {
+  const DataDir* const home = log.location.data_dir;
+  if (home == nullptr || !home->defers_checkpoints()) return false;
+  if (log.core) {
+    const LogOptions options = log.core->options();
+    return options.visibility != Visibility::kEmbedder && !options.remote_storage_enable;
+  }
+  return !home->checkpointed_state_of(name).high_watermark &&
+         !files.stat(log.location.directory + '/' + std::string(kManifestCopyFile)).ok();
+}
 
 /// Makes every copy of the log obsolete.
 Status commit_deletion_to_catalog(Catalog& catalog, const TopicPartition& name, DataDir* home) {
@@ -87,55 +103,60 @@ Status claim_and_rename(Io& io, DataDirSet& directories, LogRegistry& registry,
   RegisteredLog& log = *deletion.claimed;
   ONCELOG_TRY(resume_deletion(io, directories, name, log));
   if (!log.exists()) return forget_missing_log(directories, name);
+  const bool defers = may_defer_checkpoints(io.files(), name, log);
   ONCELOG_TRY(begin_deletion(io, directories, deletion));
   deletion.renamed = log.location;
+  deletion.is_marked =
+      defers &&
+      io.files().make_directory(deletion_marker_path(log.location.data_dir->path(), name)).ok();
   return {};
 }
 
 Status commit_deleted_names(FileSystem& files, DataDir& data_dir, DataDirSet& directories,
-                            const std::vector<TopicPartition>& names) {
+                            const std::vector<LogDeletion*>& deletions) {
   ONCELOG_TRY(files.sync_directory(data_dir.path()));
   Catalog& catalog = directories.catalog();
   Catalog::Changes changes;
-  for (const TopicPartition& name : names) {
+  for (const LogDeletion* const deletion : deletions) {
+    const TopicPartition& name = deletion->name;
     ONCELOG_TRY(directories.shard_of(data_dir, name).journal().forget(name));
-    data_dir.erase(name);  // a new log of this name starts at offset 0
+    // A new log of this name starts at offset 0.
+    deletion->is_marked ? data_dir.erase_marked(name) : data_dir.erase(name);
     CatalogEntry& entry = changes[name] = catalog.find(name);
     entry.current.reset();
     entry.erase_obsolete(catalog.id_of(data_dir));
   }
-  if (data_dir.dirty()) ONCELOG_TRY(data_dir.write());
+  if (!std::ranges::all_of(deletions, &LogDeletion::is_marked) && data_dir.dirty())
+    ONCELOG_TRY(data_dir.write());
   // An entry that a failed move, or a move by hand, has left would suggest a lost partition.
-  for (const TopicPartition& name : names) {
+  for (const LogDeletion* const deletion : deletions) {
     for (const std::unique_ptr<DataDir>& other : directories.data_dirs()) {
-      if (other->lists(name)) other->erase(name);
+      if (other->lists(deletion->name)) other->erase(deletion->name);
     }
   }
   return catalog.commit(changes, nullptr);
 }
 
 /// The deletion is committed, so another data directory that is full or failing must not stop it.
-Status remove_renamed(FileSystem& files, const DataDirSet& directories, const TopicPartition& name,
-                      LogLocation renamed) {
-  bool is_unlisted = true;
+Status remove_renamed(FileSystem& files, const DataDirSet& directories, LogDeletion& deletion) {
+  bool is_needed = false;
   for (const std::unique_ptr<DataDir>& data_dir : directories.data_dirs())
-    is_unlisted &= data_dir->reconcile(name).ok();
-  return is_unlisted ? remove_partition_directory(files, renamed.directory)
-                     : reduce_to_marker(files, renamed, name);
+    is_needed |= !deletion.is_marked && !data_dir->reconcile(deletion.name).ok();
+  return is_needed ? reduce_to_marker(files, deletion.renamed, deletion.name)
+                   : remove_partition_directory(files, deletion.renamed.directory);
 }
 
 void commit_deletions(FileSystem& files, DataDirSet& directories, DataDir& data_dir,
                       std::vector<LogDeletion>& deletions) {
-  std::vector<TopicPartition> names;
-  for (const LogDeletion& deletion : deletions) {
-    if (deletion.renamed.data_dir == &data_dir) names.push_back(deletion.name);
-  }
-  if (names.empty()) return;
-  const Status committed = commit_deleted_names(files, data_dir, directories, names);
+  std::vector<LogDeletion*> here;
   for (LogDeletion& deletion : deletions) {
-    if (deletion.renamed.data_dir != &data_dir) continue;
-    deletion.status = committed;
-    if (committed.ok()) deletion.claimed = RegisteredLog{};
+    if (deletion.renamed.data_dir == &data_dir) here.push_back(&deletion);
+  }
+  if (here.empty()) return;
+  const Status committed = commit_deleted_names(files, data_dir, directories, here);
+  for (LogDeletion* const deletion : here) {
+    deletion->status = committed;
+    if (committed.ok()) deletion->claimed = RegisteredLog{};
   }
 }
 
@@ -146,9 +167,10 @@ Status resume_deletion(Io& io, DataDirSet& directories, const TopicPartition& na
   if (!log.is_deleting) return {};
   ONCELOG_ASSERT(log.location.data_dir != nullptr);
   ONCELOG_TRY(rename_to_deleting(io, name, log.location));
-  ONCELOG_TRY(commit_deleted_names(io.files(), *log.location.data_dir, directories, {name}));
-  const LogLocation renamed = std::exchange(log, {}).location;
-  static_cast<void>(remove_renamed(io.files(), directories, name, renamed));  // or at startup
+  LogDeletion deletion{.name = name, .renamed = log.location};
+  ONCELOG_TRY(commit_deleted_names(io.files(), *log.location.data_dir, directories, {&deletion}));
+  log = {};
+  static_cast<void>(remove_renamed(io.files(), directories, deletion));  // or at startup
   return {};
 }
 
@@ -173,11 +195,9 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
   std::vector<Status> results;
   results.reserve(names.size());
   std::vector<Shard*> shards;
-  for (const LogDeletion& deletion : deletions) {
+  for (LogDeletion& deletion : deletions) {
     const bool has_files = deletion.status.ok() && deletion.renamed.data_dir != nullptr;
-    results.push_back(has_files
-                          ? remove_renamed(files, directories, deletion.name, deletion.renamed)
-                          : deletion.status);
+    results.push_back(has_files ? remove_renamed(files, directories, deletion) : deletion.status);
     if (!has_files) continue;
     Shard* const shard = &directories.shard_of(*deletion.renamed.data_dir, deletion.name).shard();
     if (std::ranges::find(shards, shard) == shards.end()) shards.push_back(shard);

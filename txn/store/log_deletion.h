@@ -4,6 +4,9 @@
 // cannot be renamed, the catalog commits the deletion first and the copy is set aside when it
 // returns.
 //
+// A store with one data directory does not wait for the offset checkpoints, which list every log.
+// The same sync makes an empty `-delete` directory durable, which is kept until they omit the log.
+//
 // INVARIANTS  A log's journal entries, checkpoints and files are kept until its rename is durable.
 // THREADS  any thread outside a callback; blocks.
 #pragma once

@@ -27,7 +27,9 @@
 //   - a recovery whose steps depend on each other, as when it rebuilds an index, drops a segment or
 //     saves the truncated bytes. The log's epoch file and sidecar are then replaced at once too;
 //   - the files of a log on another file system, which the syncfs does not cover;
-//   - everything in `open`, and in a creation of too few logs to be worth a syncfs.
+//   - everything in `open`.
+//
+// A new log's directory appears with its sidecar, so its recovery has nothing to sync.
 #include "txn/store/log_opener.h"
 
 #include <algorithm>
@@ -54,7 +56,6 @@
 #include "txn/log/settings/settings_rules.h"
 #include "txn/records/internal_records.h"
 #include "txn/store/descriptor_check.h"
-#include "txn/store/log_creation.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_prefetch.h"
 #include "txn/store/loss_report.h"
@@ -128,6 +129,19 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
   const bool is_listed = data_dir.checkpointed_state_of(name).recovery_point.has_value();
   if (!is_listed && commit == CommitStrategy::kSharedJournal) data_dir.set_recovery_point(name, 0);
   return {};
+}
+
+/// The limit on unsynced bytes that the sidecar must have before the first append (I11).
+std::int64_t unsynced_bytes_max_of(const LogOptions& options) {
+  return options.durability == Durability::kDurable ? options.unsynced_bytes_max
+                                                    : kUnsyncedUnlimited;
+}
+
+/// Takes over a start offset that only the sidecar has, and saves it if the plan removes that file.
+Status keep_log_start(DataDir& data_dir, const TopicPartition& name, const RecoveryPlan& plan) {
+  if (!plan.is_start_from_sidecar) return {};
+  data_dir.raise_log_start(name, plan.log_start);
+  return plan.removes_sidecar ? data_dir.write() : Status();
 }
 
 /// After recovery has scanned this much of a log, its sidecar is saved, so that another crash does
@@ -205,7 +219,8 @@ LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories
       directories_(directories),
       registry_(registry),
       events_(events),
-      options_(options) {}
+      options_(options),
+      creator_(std::make_unique<DirectoryCreator>(io, *environment_.shared_sync)) {}
 
 LogOpener::Opened LogOpener::open(const Request& wanted, Mode mode) const {
   ONCELOG_ASSERT(mode != Mode::kCreate);
@@ -231,17 +246,17 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
     claims.push_back(opening.status());
     if (opening.ok()) openings.push_back(std::move(opening).value());
   }
-  std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
+  std::map<const DataDir*, std::size_t> log_counts = count_logs();
   for (Opening& opening : openings)
     opening.status = choose_directory(opening, mode, log_counts);
-  if (openings.size() > 1) check_descriptors(openings);
+  const auto call_of = [](const Opening& opening) { return opening.wanted->call; };
+  if (std::ranges::adjacent_find(openings, {}, call_of) != openings.end())
+    check_descriptors(openings);
   create_directories(openings);
   for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs())
     record_new_logs(*data_dir, openings);
 
-  // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
-  const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
-  const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
+  const SyncBatches batches = mode == Mode::kCreate ? SyncBatches() : begin_sync_batches(openings);
   load_all(openings, batches);
   std::vector<Opening*> all;
   all.reserve(openings.size());
@@ -359,6 +374,12 @@ void LogOpener::record_new_logs(DataDir& data_dir, std::span<Opening> openings) 
   }
 }
 
+/// Counting visits every log, and matters only for choosing among several directories.
+std::map<const DataDir*, std::size_t> LogOpener::count_logs() const {
+  if (directories_.data_dirs().size() == 1) return {};
+  return registry_.count_by_directory();
+}
+
 /// Sets `create_in` if the log has to be created.
 Status LogOpener::choose_directory(Opening& opening, Mode mode,
                                    std::map<const DataDir*, std::size_t>& log_counts) const {
@@ -430,7 +451,7 @@ void LogOpener::check_descriptors(std::span<Opening> openings) const {
 }
 
 /// A new log that has already failed may be its topic's highest partition, so the failed logs are
-/// passed to `create_partition_directories` too.
+/// passed to `DirectoryCreator` too.
 void LogOpener::create_directories(std::span<Opening> openings) const {
   Clock& clock = *environment_.clock;
   std::vector<Opening*> new_logs;
@@ -438,19 +459,23 @@ void LogOpener::create_directories(std::span<Opening> openings) const {
   for (Opening& opening : openings) {
     if (opening.log.exists()) continue;
     new_logs.push_back(&opening);
-    NewDirectory& directory = created.emplace_back(NewDirectory{
-        .name = opening.name, .data_dir = opening.create_in, .status = opening.status});
+    NewDirectory& directory = created.emplace_back(NewDirectory{.name = opening.name,
+                                                                .call = opening.wanted->call,
+                                                                .data_dir = opening.create_in,
+                                                                .status = opening.status});
     if (opening.create_in == nullptr) continue;
     directory.topic_id = opening.topic_id.value_or(
         make_uuid(opening.create_in->path(), clock.wall_ms(), clock.monotonic_ns()));
     if (!options_.maintenance)
       directory.settings =
           encode_settings(opening.settings.options, opening.settings.origin, opening.listed);
+    directory.unsynced_bytes_max = unsynced_bytes_max_of(opening.options);
+    directory.is_tiered = opening.options.remote_storage_enable;
     directory.is_replica = opening.is_replica();
     directory.awaits_bucket =
         !opening.is_new && opening.options.remote_storage_enable && !directory.is_replica;
   }
-  create_partition_directories(io_, *environment_.shared_sync, created);
+  creator_->create(created);
   for (std::size_t i = 0; i < created.size(); ++i) {
     new_logs[i]->status = created[i].status;
     if (!created[i].is_placed) continue;
@@ -569,10 +594,7 @@ Status LogOpener::plan_new_log(Opening& opening) const {
 
 Status LogOpener::create(Opening& opening) const {
   ONCELOG_TRY(plan_new_log(opening));
-  std::map<const DataDir*, std::size_t> log_counts;
-  if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
-  ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
-                     directories_.choose_for_new_log(std::move(log_counts)));
+  ONCELOG_TRY_ASSIGN(DataDir* const data_dir, directories_.choose_for_new_log(count_logs()));
   ONCELOG_TRY(check_journal(opening, *data_dir));
   ONCELOG_TRY(directories_.shard_of(*data_dir, opening.name).journal().void_deleted(opening.name));
   const LogLocation location{data_dir, partition_path(*data_dir, opening.name)};
@@ -699,6 +721,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (data_dir.replayed_journal().is_synced(name)) trust_synced_replay(*plan);
   ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
   ONCELOG_TRY_ASSIGN(opening.losses, record_committed_losses(files, *plan, opening.options));
+  ONCELOG_TRY(keep_log_start(data_dir, name, *plan));
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;
@@ -708,12 +731,14 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     data_dir.set_recovery_point(name, recovery_point);
     return data_dir.write();
   };
-  if (opening.defers_syncs) effects.synced_later = data_dir.device();
+  const bool is_created = opening.create_in != nullptr;
+  if (opening.defers_syncs || is_created) effects.synced_later = data_dir.device();
   // Recovery drops a leader epoch that has no batches, and every idle partition of a leader has
   // one. Write that file here, because in the plan it would make each such log sync by itself.
   const bool defers_epochs =
       opening.defers_syncs && !plan->read_only && std::exchange(plan->write_epochs, false);
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
+  if (is_created) loaded.unsynced = false;  // all its files were durable before it had its name
   ONCELOG_TRY(record_set_aside(data_dir, name, checkpointed));
   if (defers_epochs) {
     const FileChange epochs = epoch_file_change(loaded.epochs.encode());
@@ -745,17 +770,16 @@ Status LogOpener::load(Opening& opening) const {
   }
   // I11: before the first append, the sidecar must bound the unsynced bytes that a crash can leave.
   const std::int64_t recorded = loaded.unsynced_bytes_max;
-  const std::int64_t wanted = opening.options.durability == Durability::kDurable
-                                  ? opening.options.unsynced_bytes_max
-                                  : kUnsyncedUnlimited;
+  const std::int64_t wanted = unsynced_bytes_max_of(opening.options);
   const bool keeps_sidecar = loaded.sidecar_covers && (recorded == kUnsyncedUnlimited ||
                                                        (wanted >= 0 && wanted <= recorded));
   const bool is_read_only = loaded.read_only;
   // The recovery from another crash should neither repeat a long scan, nor renew the same
-  // producers.
+  // producers. After a failed sync, an appended start offset may be only in the page cache.
   const bool saves_scan =
-      !is_read_only &&
-      (loaded.has_unsaved_times || loaded.report.bytes_scanned >= kScannedBytesWorthSaving);
+      !is_read_only && (loaded.has_unsaved_times || loaded.is_start_from_sidecar ||
+                        loaded.report.bytes_scanned >= kScannedBytesWorthSaving);
+  if (loaded.is_start_from_sidecar) loaded.stored_sidecar.bytes = 0;
   if (saves_scan) loaded.unsaved_bytes = 0;
 
   LogEnvironment environment = environment_;

@@ -9,7 +9,7 @@
 //   I11  A log is returned only when it, and a sidecar that covers it, are durable.
 //   A new log appears together with its settings.
 //   A new sidecar gets its final name only after the data that it covers is durable.
-// THREADS  any thread outside a callback; all functions block. It has no mutable state.
+// THREADS  any thread outside a callback; all functions block.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +29,7 @@
 #include "txn/log/state/log_environment.h"
 #include "txn/store/data_dir_set.h"
 #include "txn/store/event_sink.h"
+#include "txn/store/log_creation.h"
 #include "txn/store/log_registry.h"
 
 namespace oncelog {
@@ -48,6 +49,7 @@ class LogOpener {
     std::optional<SettingsOrigin> origin = {};               ///< of `options`
     std::shared_ptr<const LogSettings> inherited = nullptr;  ///< by a log that is created
     std::shared_ptr<ListedTopic> listed = nullptr;  ///< if `changes.config` is its topic's list
+    std::size_t call = 0;  ///< see NewDirectory; a call's requests are adjacent
 
     SettingsUser user() const { return origin ? SettingsUser::kBroker : SettingsUser::kLibrary; }
   };
@@ -66,6 +68,7 @@ class LogOpener {
   Result<Opening> begin(const Request& wanted, Mode mode) const;
   Status finish_earlier_operations(Opening& opening) const;
   void record_new_logs(DataDir& data_dir, std::span<Opening> openings) const;
+  std::map<const DataDir*, std::size_t> count_logs() const;
   Status choose_directory(Opening& opening, Mode mode,
                           std::map<const DataDir*, std::size_t>& log_counts) const;
   void check_descriptors(std::span<Opening> openings) const;
@@ -99,6 +102,7 @@ class LogOpener {
   LogRegistry& registry_;
   const EventSink& events_;
   const StoreOptions& options_;
+  const std::unique_ptr<DirectoryCreator> creator_;
 };
 
 }  // namespace oncelog

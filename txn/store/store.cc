@@ -102,7 +102,7 @@ std::vector<OpenOutcome> Store::open_logs_with(const OpenLogOptions& options) {
 }
 
 std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {
-  return core_->create_logs(new_logs);
+  return core_->create_logs({new_logs});
 }
 
 std::vector<OpenOutcome> open_logs_as(Store& store, const std::vector<LogWithOrigin>& logs) {
@@ -120,25 +120,13 @@ std::vector<OpenOutcome> create_logs_as(Store& store, const std::vector<LogWithO
 void Store::create_logs_async(std::vector<NewLog> new_logs,
                               std::function<void(std::vector<OpenOutcome>)> done) {
   const std::shared_ptr<StoreCore> core = core_;  // the callback may drop this store
-  const auto reply = make_reply(core->shard(), std::move(done));
-  const Status started = core->async().run_in_order(
-      [&store = *core, new_logs, reply] { reply(store.create_logs(new_logs)); });
-  if (started.ok()) return;
-  std::vector<OpenOutcome> refused;
-  refused.reserve(new_logs.size());
-  for (NewLog& log : new_logs)
-    refused.push_back({std::move(log.name), started.error()});
-  reply(std::move(refused));
+  core->log_calls().create_logs(std::move(new_logs), make_reply(core->shard(), std::move(done)));
 }
 
 void Store::delete_logs_async(std::vector<TopicPartition> names,
                               std::function<void(std::vector<Status>)> done) {
   const std::shared_ptr<StoreCore> core = core_;  // the callback may drop this store
-  const auto reply = make_reply(core->shard(), std::move(done));
-  const std::size_t count = names.size();
-  const Status started = core->async().run_in_order(
-      [&store = *core, names = std::move(names), reply] { reply(store.delete_logs(names)); });
-  if (!started.ok()) reply(std::vector<Status>(count, started));
+  core->log_calls().delete_logs(std::move(names), make_reply(core->shard(), std::move(done)));
 }
 
 Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {

@@ -464,13 +464,15 @@ Status StoreCore::back_up(const std::string& data_dir) {
                        data_dir);
 }
 
-std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_logs) {
+std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<std::vector<NewLog>>& calls) {
   std::vector<LogOpener::Request> wanted;
-  wanted.reserve(new_logs.size());
-  for (const NewLog& log : new_logs) {
-    wanted.push_back({log.name, log.options, log.topic_id});
-    wanted.back().data_dirs = log.data_dirs;
-    wanted.back().is_new = log.is_new;
+  for (std::size_t call = 0; call < calls.size(); ++call) {
+    for (const NewLog& log : calls[call]) {
+      wanted.push_back({log.name, log.options, log.topic_id});
+      wanted.back().data_dirs = log.data_dirs;
+      wanted.back().is_new = log.is_new;
+      wanted.back().call = call;
+    }
   }
   return open_batch(wanted, LogOpener::Mode::kCreate);
 }

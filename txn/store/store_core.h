@@ -29,6 +29,7 @@
 #include "txn/store/async_calls.h"
 #include "txn/store/data_dir_set.h"
 #include "txn/store/event_sink.h"
+#include "txn/store/log_calls.h"
 #include "txn/store/log_opener.h"
 #include "txn/store/log_registry.h"
 #include "txn/store/metrics_text.h"
@@ -70,7 +71,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   Status retire_data_dir(const std::string& path);
   Status back_up(const std::string& data_dir);
-  std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
+  /// Runs several calls of `Store::create_logs` as one.
+  std::vector<OpenOutcome> create_logs(const std::vector<std::vector<NewLog>>& calls);
   const EventSink& events() const { return events_; }
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
@@ -79,6 +81,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
     return handled + async_.poll();
   }
   AsyncCalls& async() { return async_; }
+  LogCalls& log_calls() { return log_calls_; }
   RemoteServices& remote() { return remote_; }
   /// The open logs that are tiered.
   std::vector<std::shared_ptr<LogCore>> tiered_logs() const;
@@ -149,6 +152,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   SharedSync shared_sync_;
   CodecWorkers codecs_{*io_};
   AsyncCalls async_{io_, control_};
+  LogCalls log_calls_{async_, std::bind_front(&StoreCore::create_logs, this),
+                      std::bind_front(&StoreCore::delete_logs, this)};
   RemoteServices remote_;
   LogRegistry registry_;
   bool may_have_lost_logs_ = true;  // only the startup can find a directory missing

@@ -28,6 +28,7 @@ oncelog_add_tests(oncelog_store_flush_tests unit
   caller_thread_test.cc
   flush_count_test.cc
   io_path_test.cc
+  stale_checkpoint_test.cc
   store_calls_test.cc)
 target_link_libraries(oncelog_store_flush_tests PRIVATE oncelog_test_support oncelog_sim)
 

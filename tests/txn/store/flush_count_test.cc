@@ -42,12 +42,12 @@ TEST_F(FlushCount, OnlyConcurrentAppendsShareAFlush) {
 
 TEST_F(FlushCount, AThousandLogsAreCreatedClosedAndDeletedTogether) {
   ManyLogs logs;
-  EXPECT_EQ(counter_->count([&] { logs = create(1000); }), 6);
+  EXPECT_EQ(counter_->count([&] { logs = create(1000); }), 4);
   append_to_all(*store_, logs);
   EXPECT_EQ(flushes_of_close(), 6);
 
   open_counted();
-  EXPECT_EQ(counter_->count([&] { store_->delete_logs(names_in(*store_)); }), 3);
+  EXPECT_EQ(counter_->count([&] { store_->delete_logs(names_in(*store_)); }), 1);
   EXPECT_TRUE(store_->logs().empty());
 }
 

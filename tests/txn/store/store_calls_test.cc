@@ -48,6 +48,7 @@ TEST_F(StoreCalls, ASyncWithoutSpaceDisablesTheJournal) {
 
 TEST_F(StoreCalls, ACheckpointWhoseSyncLacksSpaceCanBeRewritten) {
   const std::shared_ptr<Log> log = log_with("t", 2);
+  inject(FaultPoint::kFsync, "*sidecar*", ENOSPC);
   inject(FaultPoint::kFsync, "*log-start*", ENOSPC);
 
   EXPECT_EQ(log->delete_records(1).error().code, ErrorCode::kDiskFull);

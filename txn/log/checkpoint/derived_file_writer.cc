@@ -33,19 +33,28 @@
 namespace oncelog {
 namespace {
 
+/// A hard-linked backup must not change, and nothing may follow the remains of a failed write.
+/// Blocks.
+bool can_extend_sidecar(FileSystem& files, const std::string& directory,
+                        const StoredSidecar& stored) {
+  if (stored.bytes == 0) return false;
+  const Result<FileStat> found = files.stat(directory + '/' + std::string(kSidecarFile));
+  return found.ok() && found->link_count <= 1 && found->size == stored.bytes;
+}
+
+FileChange to_sidecar_change(SidecarWrite write) {
+  return {.name = std::string(kSidecarFile),
+          .bytes = std::move(write.bytes),
+          .position = write.position};
+}
+
 /// The write that saves `sidecar`. Advances `stored` to its result. Blocks.
 FileChange sidecar_change(FileSystem& files, const std::string& directory, Sidecar sidecar,
                           const SegmentIndexes* indexes, StoredSidecar& stored) {
-  const std::string name(kSidecarFile);
-  if (stored.bytes > 0) {
-    // A hard-linked backup must not change, and nothing may follow the remains of a failed write.
-    const Result<FileStat> found = files.stat(directory + '/' + name);
-    if (!found.ok() || found->link_count > 1 || found->size != stored.bytes) stored.bytes = 0;
-  }
+  if (!can_extend_sidecar(files, directory, stored)) stored.bytes = 0;
   const OffsetIndex* const offsets = indexes == nullptr ? nullptr : indexes->offset.get();
   const TimeIndex* const times = indexes == nullptr ? nullptr : indexes->time.get();
-  SidecarWrite write = encode_sidecar_write(std::move(sidecar), offsets, times, stored);
-  return {.name = name, .bytes = std::move(write.bytes), .position = write.position};
+  return to_sidecar_change(encode_sidecar_write(std::move(sidecar), offsets, times, stored));
 }
 
 }  // namespace
@@ -94,6 +103,9 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
   seals_.clear();
   stored_sidecar_ = loaded.stored_sidecar;
+  starts_ = {};
+  if (loaded.is_start_from_sidecar)  // a reload can find the start of a failed deletion
+    env_.data_dir->raise_log_start(metadata_.name(), loaded.log_start);
   snapshots_ = loaded.snapshots;
   // Producers outlive their deleted records, so a roll at the log start offset needs a snapshot.
   // So does the close of a log that has producers but no batch.
@@ -142,7 +154,8 @@ void DerivedFileWriter::start_seal() {
 void DerivedFileWriter::retry_seal() {
   if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
   if (!seals_.front().has_successor) return;  // retention could delete the only segment file
-  if (sidecar_.running) return;  // it may write the same index files, and calls this when done
+  // A checkpoint may write the same index files, and calls this when done.
+  if (sidecar_.running && !starts_.is_alone) return;
   sealing_ = true;
   const Seal& seal = seals_.front();
   tasks_.save(
@@ -257,6 +270,26 @@ void DerivedFileWriter::save_log_start(Offset current, Offset start, Done done) 
   });
 }
 
+void DerivedFileWriter::append_log_start(Offset start, Done done) {
+  starts_.wanted = std::max(starts_.wanted, start);
+  sidecar_.waiting.emplace_back([this, start, done = std::move(done)](const Status& saved) {
+    if (!saved.ok()) {
+      starts_.failed = std::max(starts_.failed, start);
+      save_log_start(segments_.local_start().offset, start, done);
+    } else {
+      // A concurrent `save_log_start` must not lower the entry.
+      log_start_wanted_ = std::max(log_start_wanted_, start);
+      log_start_saved_ = std::max(log_start_saved_, start);
+      env_.data_dir->raise_log_start(metadata_.name(), start);
+      done(saved);
+    }
+    start_seal();
+  });
+  const bool follows_checkpoint = is_checkpoint_wanted_ || (sidecar_.running && !starts_.is_alone);
+  run_sidecar_write();
+  if (follows_checkpoint) expedite_sidecar();  // that one may queue behind other logs
+}
+
 void DerivedFileWriter::save_epochs(const LeaderEpochCache& epochs, Done done) {
   epochs_text_ = epochs.encode();
   write_epochs(std::move(done));
@@ -311,11 +344,49 @@ std::vector<UnsavedAborts> DerivedFileWriter::unsaved_aborts(const Sidecar& side
 
 void DerivedFileWriter::save_sidecar(Checkpoint checkpoint, Done done) {
   checkpoint_ = std::make_shared<Checkpoint>(std::move(checkpoint));
+  is_checkpoint_wanted_ = true;
   sidecar_.waiting.emplace_back([this, done = std::move(done)](const Status& saved) {
     done(saved);
     start_seal();
   });
-  run_coalesced(sidecar_, [this](const Done& ended) { write_checkpoint(ended); });
+  run_sidecar_write();
+}
+
+void DerivedFileWriter::run_sidecar_write() {
+  run_coalesced(sidecar_, [this](const Done& ended) {
+    starts_.running = std::max(starts_.saved, std::exchange(starts_.wanted, 0));
+    starts_.is_alone = !std::exchange(is_checkpoint_wanted_, false);
+    const Done finish = [this, ended](const Status& saved) {
+      if (saved.ok()) starts_.saved = starts_.running;
+      if (saved.ok() && !starts_.is_alone) starts_.failed = 0;
+      ended(saved);
+    };
+    starts_.is_alone ? write_start(finish) : write_checkpoint(finish);
+  });
+}
+
+void DerivedFileWriter::write_start(const Done& ended) {
+  is_sidecar_urgent_ = false;
+  const auto after = std::make_shared<StoredSidecar>();
+  const auto plan = [&files = *env_.files, directory = metadata_.directory(),
+                     start = starts_.running, before = stored_sidecar_, after] {
+    FileUpdate update{directory};
+    *after = before;
+    if (can_extend_sidecar(files, directory, before)) {
+      update.stages = {{to_sidecar_change(encode_start_write(start, *after))}};
+    } else {
+      after->bytes = 0;
+    }
+    return update;
+  };
+  const auto finish = [this, after, ended](const Status& saved) {
+    if (saved.ok()) stored_sidecar_ = *after;
+    if (!saved.ok()) stored_sidecar_.bytes = 0;
+    ended(saved.ok() && after->bytes == 0
+              ? make_error(ErrorCode::kBusy, "the sidecar has to be replaced first")
+              : saved);
+  };
+  tasks_.save(plan, finish, nullptr, true);
 }
 
 void DerivedFileWriter::write_checkpoint(const Done& ended) {
@@ -328,10 +399,11 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
     if (is_sidecar_urgent_) tasks_.expedite_saves();
     return;
   }
-  if (!sidecar_.wanted) checkpoint_ = nullptr;
+  // If this is a later one than the run began with, the next run saves it again for its callers.
+  if (!is_checkpoint_wanted_) checkpoint_ = nullptr;
   const auto after = std::make_shared<StoredSidecar>();
   const auto plan = [&files = *env_.files, directory = metadata_.directory(), now, unsaved,
-                     snapshots, before = stored_sidecar_, after] {
+                     snapshots, start = starts_.running, before = stored_sidecar_, after] {
     *after = before;
     FileUpdate update = txn_index_update(directory, unsaved);
     update.is_background = true;
@@ -340,9 +412,10 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
       update.stages.front().push_back(
           {file_name(FileKind::kSnapshot, offset), encode_producer_snapshot(*producers)});
     }
+    Sidecar sidecar = with_producers(now->sidecar, now->producers);
+    sidecar.log_start = std::max(sidecar.log_start, start);
     update.stages.emplace_back().push_back(
-        sidecar_change(files, directory, with_producers(now->sidecar, now->producers),
-                       now->indexes.get(), *after));
+        sidecar_change(files, directory, std::move(sidecar), now->indexes.get(), *after));
     return update;
   };
   const auto finish = [this, after, ended, snapshots,

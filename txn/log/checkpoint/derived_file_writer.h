@@ -99,6 +99,11 @@ class DerivedFileWriter {
   /// Checkpoints the log start offset `start`. Readers see `current`, and may be shown `start` only
   /// after this succeeds.
   void save_log_start(Offset current, Offset start, Done done);
+  /// The same by an append to the sidecar, which leaves the data directory's file to a later write.
+  /// If the append fails, it calls `save_log_start`.
+  void append_log_start(Offset start, Done done);
+  /// The highest start offset that a failed append may have left in the sidecar.
+  Offset failed_log_start() const { return starts_.failed; }
   /// Schedules a write of the epoch file. The latest value wins.
   void save_epochs(const LeaderEpochCache& epochs, Done done = {});
   /// Writes the epoch file again if its last write failed or is in progress; otherwise succeeds at
@@ -185,7 +190,20 @@ class DerivedFileWriter {
   CoalescedWrite epochs_;
   std::string epochs_text_;
   CoalescedWrite sidecar_;
-  bool is_sidecar_urgent_ = false;  // for its next run
+  bool is_sidecar_urgent_ = false;     // for its next run
+  bool is_checkpoint_wanted_ = false;  // likewise
+  /// The log start offsets of `append_log_start`. A checkpoint can be older than they are, so every
+  /// run of `sidecar_` saves `running`.
+  struct AppendedStarts {
+    Offset wanted = 0;   // by the next run
+    Offset running = 0;  // at least `saved`
+    Offset saved = 0;
+    Offset failed = 0;
+    bool is_alone = false;  // the run has no checkpoint
+  };
+  AppendedStarts starts_;
+  void run_sidecar_write();
+  void write_start(const Done& ended);
   void write_checkpoint(const Done& ended);
   Done after_seal_;  // ends a run of `sidecar_` that waits for the running seal
   StoredSidecar stored_sidecar_;

@@ -133,6 +133,12 @@ void CheckpointScheduler::save_early() {
   save_sidecar({});
 }
 
+/// A save with a callback does not depend on the timer, which a store may lack.
+void CheckpointScheduler::replace_outdated_sidecar() {
+  if (may_save() && running_saves_ == 0 && derived_files_.stored_sidecar().needs_replacing())
+    save_sidecar([](const Status&) {});
+}
+
 std::int64_t CheckpointScheduler::high_watermark_due_ns() const {
   return last_high_watermark_save_ns_ + kHighWatermarkNs;
 }

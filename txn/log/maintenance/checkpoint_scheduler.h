@@ -38,6 +38,8 @@ class CheckpointScheduler {
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
   /// waits for those of other logs.
   void save_sidecar(Done done);
+  /// Starts a save if the sidecar takes no more records, or consists mostly of outdated ones.
+  void replace_outdated_sidecar();
   /// Has the sidecar saved when the journal next writes the log's tail, unless that is done
   /// earlier.
   void save_with_next_tail() { saves_with_next_tail_ = true; }

@@ -25,7 +25,8 @@
 //
 // A deletion then has three steps: make the new start offset durable, rename the files to
 // `.deleted`, and let `FileReaper` remove them. The start offset comes first, so that a crash
-// cannot bring deleted records back.
+// cannot bring deleted records back. `delete_records` usually stores it in the sidecar, whose cost
+// does not depend on the number of logs. Kafka's file follows before any segment is renamed.
 #include "txn/log/maintenance/retention.h"
 
 #include <algorithm>
@@ -127,6 +128,7 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       roller_(roller),
       reaper_(reaper),
       copy_(copy),
+      checkpoints_(checkpoints),
       producers_(log, derived_files, writer, checkpoints) {}
 
 /// Batches that are only in the journal have not changed the time of their segment's file yet.
@@ -402,6 +404,11 @@ Task<Result<std::size_t>> Retention::catch_up(bool applies_limits) {
 /// Deletes the sealed segments below the log start. Other operations get a turn after each task.
 Task<Result<std::size_t>> Retention::drop_deleted_segments() {
   const Offset start = segments_.local_start().offset;
+  if (env_.data_dir->has_unsaved_log_start(metadata_.name())) {
+    ONCELOG_CO_TRY(co_await completion(
+        [&](const Done& done) { derived_files_.write_offset_checkpoints(done); }));
+    if (!lifecycle_.is_open()) co_return std::size_t{0};
+  }
   ONCELOG_CO_TRY(co_await producers_.before_deleting_segments(start));
   std::size_t dropped = 0;
   for (;;) {
@@ -509,13 +516,18 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
                             records_earlier_start(*env_.data_dir, metadata_, first);
   if (offset <= first && !ends_history)
     co_return copy_.is_tiered() ? offset : segments_.local_start().offset;
-  ONCELOG_CO_TRY(co_await raise_log_start(offset));
+  ONCELOG_CO_TRY(co_await raise_log_start(offset, may_defer_start(offset)));
   co_return offset;
 }
 
 Task<Status> Retention::store_visible_start() {
   ONCELOG_CO_TRY(co_await gate_.until_resumed());
   ONCELOG_CO_TRY(lifecycle_.check_writable());
+  if (derived_files_.failed_log_start() > segments_.local_start().offset) {
+    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { checkpoints_.save_sidecar(done); }));
+    ONCELOG_CO_TRY(co_await gate_.until_resumed());
+    ONCELOG_CO_TRY(lifecycle_.check_writable());
+  }
   const ManifestCopy::Ptr copy = copy_.get();
   const Offset start = copy ? std::min(copy->start, segments_.high_watermark()) : 0;
   if (start > segments_.local_start().offset) co_return co_await raise_log_start(start);
@@ -531,12 +543,21 @@ Task<Status> Retention::give_up_lost_start() {
   co_return co_await raise_log_start(first);
 }
 
+/// The checks of a replica and of a tiered log rely on the data directory's file. On a full disk,
+/// the segments are removed at once, which needs that file anyway.
+bool Retention::may_defer_start(Offset start) const {
+  return env_.data_dir->defers_checkpoints() && start > segments_.local_start().offset &&
+         copy_.get() == nullptr && !copy_.is_switching() && !metadata_.options().sole_writer &&
+         !segments_.embedder_sets_high_watermark() && !env_.data_dir->reserve().is_full();
+}
+
 /// Makes `start` durable first, so that the records hidden from readers cannot reappear.
-Task<Status> Retention::raise_log_start(Offset start) {
+Task<Status> Retention::raise_log_start(Offset start, bool defers_checkpoint) {
   ONCELOG_ASSERT(lifecycle_.is_open());
   const ManifestCopy::Ptr copy = copy_.get();
   ONCELOG_ASSERT(!copy || start <= std::max(copy->end, segments_.local_start().offset));
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
+    if (defers_checkpoint) return derived_files_.append_log_start(start, done);
     derived_files_.save_log_start(segments_.local_start().offset, start, done);
   }));
   if (start < segments_.local_start().offset || lifecycle_.is(LogPhase::kClosed))
@@ -550,6 +571,7 @@ Task<Status> Retention::raise_log_start(Offset start) {
   }
   sidecar_.mark_stale();
   writer_.publish();
+  if (defers_checkpoint && lifecycle_.is_open()) checkpoints_.replace_outdated_sidecar();
   co_return Status();
 }
 

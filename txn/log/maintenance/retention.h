@@ -3,7 +3,8 @@
 // INVARIANTS
 //   Nothing at or above the high watermark or the recovery point is deleted, and no segment whose
 //   indexes and snapshot are still to be written.
-//   The log start is durable before the first file is renamed, so it never moves back.
+//   The log start is in the data directory's checkpoint file before the first file is renamed, so
+//   it never moves back.
 //   The producers are saved before their batches are deleted; see ProducerKeeper.
 //   A tiered log keeps every segment that its copy of the manifest does not cover.
 // THREADS  the shard's driver.
@@ -96,7 +97,8 @@ class Retention {
   Task<Status> free_deleted();
   Task<Result<std::size_t>> drop_deleted_segments();
   Task<Status> finish_failed_renames();
-  Task<Status> raise_log_start(Offset start);
+  bool may_defer_start(Offset start) const;
+  Task<Status> raise_log_start(Offset start, bool defers_checkpoint = false);
 
   const LogEnvironment& env_;
   LogMetadata& metadata_;
@@ -111,6 +113,7 @@ class Retention {
   SegmentRoller& roller_;
   FileReaper& reaper_;
   ManifestCopy& copy_;
+  CheckpointScheduler& checkpoints_;
   ProducerKeeper producers_;
 
   std::set<Offset> unrenamed_;  // base offsets of unlisted segments whose renames have failed
