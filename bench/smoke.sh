@@ -41,6 +41,7 @@ smoke oncelog bench disk --ms 20 .
 smoke oncelog bench compare --ms 20 --rounds 1
 smoke oncelog bench compare --rate 1000 --warm-up 0 --ms 20 --rounds 1
 smoke oncelog bench compare --workload many-logs --logs 16 --journal-mib 1 --ms 20 --rounds 1
+smoke oncelog bench compare --workload event-store --logs 16 --in-flight 4 --ms 20 --rounds 1
 ONCELOG_BENCH_DIR=$scratch smoke "$scripts/cloud_volume.sh" "$bin/oncelog" \
   --engines oncelog,rocksdb --smoke --save logs.jsonl
 smoke "$scripts/chart_test.sh" "$bin/oncelog" logs.jsonl

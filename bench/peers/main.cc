@@ -84,6 +84,11 @@ std::vector<baseline::Mode> engines() {
                      "[--fetch-bytes 65536] [--ms 1000]: per_second, p50_us, p99_us, read_bytes, "
                      "read_device_bytes",
                      measure_rocksdb_fetches});
+    modes.push_back({"rocksdb-events",
+                     "--dir D --driver threads|loop [--logs 10000] [--in-flight 50] "
+                     "[--record-bytes 100] [--ms 1500]: verified_events; operations, per_second, "
+                     "p50_us, p99_us of each of create, append, atomic, read, trim",
+                     measure_rocksdb_events});
   }
 #endif
 #ifdef ONCELOG_PEER_SQLITE

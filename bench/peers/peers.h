@@ -49,6 +49,9 @@ void measure_rocksdb_restart(const baseline::Arguments& arguments);
 /// Times single fetches from one log. REQUIRES: RocksDB is loaded.
 void measure_rocksdb_fetches(const baseline::Arguments& arguments);
 
+/// Runs the event-store workload and verifies its results. REQUIRES: RocksDB is loaded.
+void measure_rocksdb_events(const baseline::Arguments& arguments);
+
 /// Runs the job that copies rows and stores its position. REQUIRES: SQLite is loaded.
 void measure_sqlite_job(const baseline::Arguments& arguments);
 

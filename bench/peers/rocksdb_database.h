@@ -34,13 +34,29 @@ inline std::array<char, 8> key_bytes(std::uint64_t key) {
   return bytes;
 }
 
-/// Adds a value under a key that sorts by `log` and then by `offset`.
-inline void put_in_log(rocksdb_writebatch_t* batch, std::uint64_t log, std::uint64_t offset,
-                       std::string_view value) {
+/// A key that sorts by `log` and then by `offset`.
+inline std::array<char, 16> key_in_log(std::uint64_t log, std::uint64_t offset) {
   std::array<char, 16> key{};
   std::ranges::copy(key_bytes(log), key.begin());
   std::ranges::copy(key_bytes(offset), key.begin() + 8);
+  return key;
+}
+
+inline void put_in_log(rocksdb_writebatch_t* batch, std::uint64_t log, std::uint64_t offset,
+                       std::string_view value) {
+  const auto key = key_in_log(log, offset);
   ONCELOG_LOADED(rocksdb_writebatch_put)(batch, key.data(), key.size(), value.data(), value.size());
+}
+
+/// The defaults, changed by a list in RocksDB's syntax, such as "a=1;b=2".
+inline rocksdb_options_t* options_from_text(const char* changes) {
+  rocksdb_options_t* const defaults = ONCELOG_LOADED(rocksdb_options_create)();
+  rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();
+  char* error = nullptr;
+  ONCELOG_LOADED(rocksdb_get_options_from_string)(defaults, changes, options, &error);
+  check(error);
+  ONCELOG_LOADED(rocksdb_options_destroy)(defaults);
+  return options;
 }
 
 class RocksDb final : public Engine {
@@ -91,8 +107,12 @@ class RocksDb final : public Engine {
   /// Calls `visit` with the value of each key whose first eight bytes are in [first, end_prefix).
   template <class Visit>
   void scan(std::uint64_t first, std::uint64_t end_prefix, const Visit& visit) {
-    const auto begin = key_bytes(first);
-    const auto end = key_bytes(end_prefix);
+    scan_keys(key_bytes(first), key_bytes(end_prefix), visit);
+  }
+
+  /// The same for the keys in [begin, end).
+  template <class Key, class Visit>
+  void scan_keys(const Key& begin, const Key& end, const Visit& visit) {
     rocksdb_readoptions_t* const options = ONCELOG_LOADED(rocksdb_readoptions_create)();
     ONCELOG_LOADED(rocksdb_readoptions_set_iterate_upper_bound)(options, end.data(), end.size());
     rocksdb_iterator_t* const at = ONCELOG_LOADED(rocksdb_create_iterator)(db_, options);

@@ -26,15 +26,8 @@ struct EndOffset {
 
 /// Recovery keeps the WAL's contents in the memtable, instead of writing them to a table file.
 rocksdb_options_t* options_for_restart() {
-  rocksdb_options_t* const defaults = ONCELOG_LOADED(rocksdb_options_create)();
-  rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();
-  char* error = nullptr;
-  ONCELOG_LOADED(rocksdb_get_options_from_string)
-  (defaults, "avoid_flush_during_recovery=true;compaction_style=kCompactionStyleUniversal", options,
-   &error);
-  check(error);
-  ONCELOG_LOADED(rocksdb_options_destroy)(defaults);
-  return options;
+  return options_from_text(
+      "avoid_flush_during_recovery=true;compaction_style=kCompactionStyleUniversal");
 }
 
 /// Many logs in one database, which finds their end offsets when it opens.

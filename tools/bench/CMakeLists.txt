@@ -60,6 +60,7 @@ add_library(oncelog_bench_commands STATIC
   broker_command.cc
   compare_append_latency.cc
   compare_command.cc
+  compare_event_store.cc
   compare_fetch_latency.cc
   compare_many_logs.cc
   compare_restart.cc
@@ -111,6 +112,8 @@ add_library(oncelog_bench_commands STATIC
   workloads/cold_work.cc
   workloads/compare_reads.cc
   workloads/copy_job.cc
+  workloads/event_script.cc
+  workloads/event_store.cc
   workloads/fill_log.cc
   workloads/journal_progress.cc
   workloads/keyed_log.cc

@@ -9,6 +9,7 @@
 
 #include "tools/bench/commands.h"
 #include "tools/bench/compare_append_latency.h"
+#include "tools/bench/compare_event_store.h"
 #include "tools/bench/compare_fetch_latency.h"
 #include "tools/bench/compare_many_logs.h"
 #include "tools/bench/compare_restart.h"
@@ -30,7 +31,7 @@
 namespace oncelog::tools {
 namespace {
 
-/// The options that only the many-log workload has.
+/// The options of the workloads with many logs.
 struct ManyLogsArguments {
   std::optional<std::int64_t> logs;
   std::optional<std::int64_t> in_flight;
@@ -42,8 +43,9 @@ struct ManyLogsArguments {
   std::string raft_engine;
 
   bool any() const { return logs || any_but_logs(); }
-  bool any_but_logs() const {
-    return in_flight || journal_mib || warm_up_mib || cache_mib || cold_read || !only.empty() ||
+  bool any_but_logs() const { return in_flight || any_but_counts(); }
+  bool any_but_counts() const {
+    return journal_mib || warm_up_mib || cache_mib || cold_read || !only.empty() ||
            !raft_engine.empty();
   }
 };
@@ -64,6 +66,7 @@ struct CompareArguments {
   std::int64_t warm_up_ms = 5000;
   std::string commit;
   // The defaults of these depend on the workload.
+  std::optional<std::int64_t> given_record_bytes;
   std::optional<std::int64_t> given_log_mib;
   std::optional<std::int64_t> given_run_ms;
   std::optional<std::int64_t> given_rounds;
@@ -383,7 +386,27 @@ Status run_restarts(const CompareArguments& arguments) {
                                  .json = arguments.json});
 }
 
+Status run_event_streams(const CompareArguments& arguments) {
+  if (arguments.threads != 1 || arguments.records != 1 || arguments.given_log_mib ||
+      arguments.many_logs.any_but_counts() || !arguments.kafka_class_path.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the event-store workload takes only --logs, --in-flight, --record-bytes, "
+                      "--ms, --rounds, --commit, --dir and --json");
+  }
+  const bench::EventStoreWork defaults;
+  return bench::compare_event_store(
+      {.work = {.streams = arguments.many_logs.logs.value_or(defaults.streams),
+                .callers = arguments.many_logs.in_flight.value_or(defaults.callers),
+                .event_bytes = arguments.given_record_bytes.value_or(defaults.event_bytes),
+                .run_ms = arguments.given_run_ms.value_or(defaults.run_ms)},
+       .commit = arguments.commit,
+       .rounds = arguments.given_rounds.value_or(3),
+       .directory = arguments.directory,
+       .json = arguments.json});
+}
+
 int run_compare(CompareArguments& arguments) {
+  arguments.record_bytes = arguments.given_record_bytes.value_or(arguments.record_bytes);
   if (arguments.keys > 0 && !arguments.is_job())
     return fail(make_error(ErrorCode::kInvalidArgument, "--keys needs --workload job"));
   if (arguments.is_job()) arguments.log_mib = bench::CopyJob().input_mib;
@@ -396,8 +419,9 @@ int run_compare(CompareArguments& arguments) {
         arguments.rate ? run_at_rate(arguments, *arguments.rate) : run_many_logs(arguments);
     return compared.ok() ? kExitFine : fail(compared.error());
   }
-  if (arguments.workload == "restart") {
-    const Status compared = run_restarts(arguments);
+  if (arguments.workload == "restart" || arguments.workload == "event-store") {
+    const Status compared =
+        arguments.workload == "restart" ? run_restarts(arguments) : run_event_streams(arguments);
     return compared.ok() ? kExitFine : fail(compared.error());
   }
   if (arguments.many_logs.any()) {
@@ -448,6 +472,9 @@ constexpr const char* kCompareDescription =
     "between two tables of SQLite.\n"
     "The fetch-latency workload times tailing, cached, cold and read_committed fetches\n"
     "on oncelog, RocksDB and Kafka.\n"
+    "The event-store workload has a stream per user on oncelog and RocksDB. It times new\n"
+    "streams, conditional and atomic appends, reads of the last events and trims, and\n"
+    "verifies the results. Lower --logs, --ms or --rounds to shorten it.\n"
     "The restart workload times the start of oncelog and RocksDB after a power loss. It\n"
     "mounts its own simulated cloud volume instead of using --dir, and requires root.";
 
@@ -463,9 +490,9 @@ void add_bench_compare(Command& bench) {
       .choice(
           "--workload", arguments->workload,
           {"append", "buffered-append", "fetch", "recovery", "many-logs", "job", "fetch-latency",
-           "restart"},
-          "append, many-logs and job are durable; buffered-append, fetch and recovery run only on "
-          "oncelog and Kafka")
+           "restart", "event-store"},
+          "append, many-logs, job and event-store are durable; buffered-append, fetch and recovery "
+          "run only on oncelog and Kafka")
       .text("--kafka-classpath", arguments->kafka_class_path,
             "Java class path with Kafka 4.4, such as '/opt/kafka/libs/*'; needs a JDK")
       .seconds("--warm-up", arguments->warm_up_ms,
@@ -480,21 +507,24 @@ void add_bench_compare(Command& bench) {
               "appends per second: compare latency with the bare device, and peers tuned for it", 1,
               10'000'000)
       .number("--threads", arguments->threads, "committing threads", 1, 1024)
-      .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
+      .number("--record-bytes", arguments->given_record_bytes,
+              "size of each record value (default 1024; event-store: 100)", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)
       .number("--keys", arguments->keys, "job: also keep counts for this many keys", 0, 10'000'000)
       .number(
           "--ms", arguments->given_run_ms,
           "milliseconds per run (default 1000; --rate: 5000; many-logs: 2000, repeated until "
-          "oncelog has appended twice its journal's size), or of appends before a restart (30000)",
+          "oncelog has appended twice its journal's size), of appends before a restart (30000), "
+          "or of each event-store operation except create (1500)",
           10, 3'600'000)
       .number("--rounds", arguments->given_rounds,
-              "runs per engine (default 5; many-logs, restart and --rate: 3)", 1, 1000)
+              "runs per engine (default 5; many-logs, restart, event-store and --rate: 3)", 1, 1000)
       .number("--logs", many_logs.logs,
-              "many-logs: number of logs (default: 1, 64 and 1024; with --rate: 1; restart: 1024)",
+              "many-logs: number of logs (default: 1, 64 and 1024; with --rate: 1; restart: 1024; "
+              "event-store: 10000 streams)",
               1, 100'000)
-      .number("--in-flight", many_logs.in_flight, "many-logs: concurrent appends (default 64)", 1,
-              4096)
+      .number("--in-flight", many_logs.in_flight,
+              "many-logs: concurrent appends (default 64); event-store: callers (50)", 1, 4096)
       .number("--journal-mib", many_logs.journal_mib,
               "many-logs: size of the journal, and of the peers' memtables and files (default 0: "
               "automatic for oncelog, 64 for the peers)",

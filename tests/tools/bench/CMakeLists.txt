@@ -13,6 +13,7 @@ if(ONCELOG_BUILD_TOOLS)
     disk_facts_test.cc
     disk_model_test.cc
     e2e_command_test.cc
+    event_store_test.cc
     fetch_latency_test.cc
     fixed_rate_test.cc
     histogram_test.cc

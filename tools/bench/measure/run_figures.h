@@ -23,6 +23,7 @@ struct RunFigures {
   double cold_bytes = 0;
   double cold_device_bytes = 0;
   double restart_ms = 0;  ///< only in a comparison of restarts
+  double operations = 0;  ///< their number; only in the event-store workload
 };
 
 /// REQUIRES: `result` is from `measure_load`.

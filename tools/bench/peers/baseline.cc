@@ -92,7 +92,8 @@ RunFigures figures_in(const Json& output) {
           number_in(output, "cold_ms"),
           number_in(output, "cold_bytes"),
           number_in(output, "cold_device_bytes"),
-          number_in(output, "restart_ms")};
+          number_in(output, "restart_ms"),
+          number_in(output, "operations")};
 }
 
 Result<double> run_baseline(const std::vector<std::string>& arguments, std::string_view figure) {

@@ -126,22 +126,6 @@ Status read_cold_logs(const std::string& data_dir, const StoreLogs& closed,
   return store->close();
 }
 
-/// On a file system mounted with `discard`, each removal can wait milliseconds for the disk.
-void remove_concurrently(const std::vector<std::string>& directories) {
-  const std::size_t count = std::min<std::size_t>(directories.size(), 32);
-  std::vector<std::thread> threads;
-  threads.reserve(count);
-  for (std::size_t first = 0; first < count; ++first) {
-    threads.emplace_back([&directories, first, count] {
-      std::error_code ignored;  // the temporary directory is removed afterwards
-      for (std::size_t i = first; i < directories.size(); i += count)
-        std::filesystem::remove_all(directories[i], ignored);
-    });
-  }
-  for (std::thread& thread : threads)
-    thread.join();
-}
-
 }  // namespace
 
 Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLogsWork& work,
@@ -176,6 +160,21 @@ Status sync_file_system(const std::string& directory) {
   if (!file.valid() || ::syncfs(file.get()) != 0)
     return os_error(errno, "cannot sync the file system", directory);
   return {};
+}
+
+void remove_concurrently(const std::vector<std::string>& directories) {
+  const std::size_t count = std::min<std::size_t>(directories.size(), 32);
+  std::vector<std::thread> threads;
+  threads.reserve(count);
+  for (std::size_t first = 0; first < count; ++first) {
+    threads.emplace_back([&directories, first, count] {
+      std::error_code ignored;  // the temporary directory is removed afterwards
+      for (std::size_t i = first; i < directories.size(); i += count)
+        std::filesystem::remove_all(directories[i], ignored);
+    });
+  }
+  for (std::thread& thread : threads)
+    thread.join();
 }
 
 }  // namespace oncelog::tools::bench

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "oncelog/store.h"
 
@@ -65,5 +66,9 @@ Status fill_journal(const StoreLogs& logs, const StoreOptions& options);
 
 /// Completes the writeback that earlier runs left on the file system of `directory`.
 Status sync_file_system(const std::string& directory);
+
+/// Removes the directories of closed logs in a temporary directory, and ignores errors. On a file
+/// system mounted with `discard`, each removal can wait milliseconds for the disk.
+void remove_concurrently(const std::vector<std::string>& directories);
 
 }  // namespace oncelog::tools::bench
