@@ -58,6 +58,12 @@ TEST_F(IncompleteRun, ReportsBufferedLines) {
   EXPECT_FALSE(has_text(run("seq 20; touch data; seq 20", "true"), "lines arrived"));
 }
 
+TEST_F(IncompleteRun, DoesNotTakeTwoFlushedLinesForABlock) {
+  EXPECT_FALSE(has_text(run("touch data; echo 1; echo 2", "true"), "lines arrived"));
+  EXPECT_TRUE(has_text(run("touch data; seq 2", "true"), "2 lines arrived"));
+  EXPECT_TRUE(has_text(run("touch data; echo 1; echo 2; echo 3", "true"), "3 lines arrived"));
+}
+
 TEST_F(IncompleteRun, PassesWithMissingOrLateLinesOnlyIfThatIsAccepted) {
   for (const auto& [kind, output] : {std::pair{"no_lines", "true"}, {"late_lines", "seq 20"}}) {
     options_.accepted_gaps = {"pairs"};

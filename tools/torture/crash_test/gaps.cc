@@ -47,7 +47,10 @@ std::optional<Gap> late_lines(const Recording& recording) {
     if (is_line && !follows_line) ++blocks;
     follows_line = is_line;
   }
-  if (lines < 2 || (blocks > 1 && recording.seen.buffered_lines <= lines / 2)) return std::nullopt;
+  // Two adjacent lines that were each flushed are too few to show that the workload delays them.
+  const std::size_t lines_min = recording.seen.has_joined_lines ? 2 : 3;
+  if (lines < lines_min || (blocks > 1 && recording.seen.buffered_lines <= lines / 2))
+    return std::nullopt;
   return Gap{
       "late_lines",
       tools::text("the workload's {} lines arrived in {}, too late to test most acknowledgements",

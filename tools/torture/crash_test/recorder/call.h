@@ -36,6 +36,7 @@ struct Observations {
       {};                        ///< the source of a rename or link across the directory's boundary
   std::set<pid_t> threads = {};  ///< those that printed, or changed or synced a recorded file
   std::size_t buffered_lines = 0;  ///< printed in blocks of the size of an output buffer
+  bool has_joined_lines = false;   ///< one call has printed several lines
   bool has_hidden_process = false;
 };
 

@@ -57,6 +57,7 @@ Result<CallPlan> plan_output(const Call& call) {
   return CallPlan{[&state](CallResult) {
     const std::string printed = state.out.read(state.builder.trace().output.size());
     const auto lines = static_cast<std::size_t>(std::ranges::count(printed, '\n'));
+    if (lines > 1) state.seen.has_joined_lines = true;
     if (printed.size() >= kBufferBytesMin && lines > 1) state.seen.buffered_lines += lines;
     return state.builder.add_output(printed);
   }};
