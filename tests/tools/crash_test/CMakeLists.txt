@@ -15,7 +15,8 @@ if(ONCELOG_BUILD_TOOLS)
     incomplete_test.cc
     modes_test.cc
     recorder_test.cc
-    search_test.cc)
+    search_test.cc
+    sibling_directories_test.cc)
   target_link_libraries(oncelog_crash_test_tests PRIVATE oncelog_crash_test oncelog_test_support)
   target_compile_definitions(oncelog_crash_test_tests PRIVATE
     ONCELOG_SAMPLE_WRITER="$<TARGET_FILE:oncelog_sample_writer>")

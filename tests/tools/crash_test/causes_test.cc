@@ -34,6 +34,20 @@ class EveryCause : public CrashTestFixture {
     return {"unsynced write log", "unsynced write value(temporary)", "premature truncate config"};
   }
 
+  /// Appends to a file in each directory, and syncs only those of `synced`.
+  std::string run_streams(const std::string& unsynced, const std::string& synced = "") {
+    options_.setup = "for d in " + unsynced + ' ' + synced + "; do mkdir $d; touch $d/log; done";
+    return run("for d in " + unsynced + "; do echo 1 >>$d/log; echo $d; done; for d in " + synced +
+                   "; do echo 1 >>$d/log; sync $d/log; echo $d; done",
+               kStreamsCheck);
+  }
+  /// `paying` saves the file "paid" and prints that word. "logged" is always printed too early.
+  std::string run_early_reply(const std::string& paying) {
+    return run("save() { echo 1 >$1; sync $1 .; }; " + paying + "; echo logged 17; save logged",
+               "while read -r name _; do [ -s $name ] || exit 1; done");
+  }
+  static constexpr const char* kStreamsCheck = "while read -r d; do [ -s $d/log ] || exit 1; done";
+
   Ids new_ids() const {
     Ids ids;
     for (const CheckFailure& failure : result_.failures) {
@@ -134,6 +148,50 @@ TEST_F(EveryCause, OfAFirstStartIsAcceptedByTheEntriesOfEarlierReleases) {
   EXPECT_FALSE(options_.baseline.accepts("premature truncate e"));
 }
 
+TEST_F(EveryCause, IsOneForDirectoriesThatGetTheSameCalls) {
+  run_streams("orders users mail", "audit");
+
+  EXPECT_EQ(new_ids(), Ids{"unsynced write (any)/log"});
+}
+
+TEST_F(EveryCause, NamesADirectoryThatAloneLacksASync) {
+  ASSERT_EQ(use_baseline("unsynced write (any)/log"), "");
+
+  run_streams("orders", "users mail audit");
+
+  EXPECT_EQ(new_ids(), Ids{"unsynced write orders/log"});
+}
+
+TEST_F(EveryCause, IsAcceptedOnlyInTheDirectoriesThatTheBaselineNames) {
+  ASSERT_EQ(use_baseline("unsynced write orders/log\nunsynced write users/log"), "");
+
+  const std::string report = run_streams("orders users");
+  EXPECT_TRUE(has_text(report, "distinct failures: 0 new, 2 in the baseline"));
+  EXPECT_FALSE(has_text(report, "not found"));
+  for (const char* const streams : {"mail orders users", "orders users mail"}) {
+    run_streams(streams);
+    EXPECT_EQ(new_ids(), Ids{"unsynced write (any)/log"}) << streams;
+  }
+}
+
+TEST_F(EveryCause, OfAnEarlyReplyDoesNotExcuseAnotherKindOfReply) {
+  run_early_reply("save paid; echo paid");
+  ASSERT_EQ(new_ids(), Ids{"premature print logged"});
+  ASSERT_EQ(use_baseline("premature print logged"), "");
+
+  run_early_reply("echo paid; save paid");
+  EXPECT_EQ(new_ids(), Ids{"premature print paid"});
+}
+
+TEST_F(EveryCause, OfEveryEarlyReplyIsAcceptedByAnEntryWithoutAWord) {
+  ASSERT_EQ(use_baseline("premature print"), "");
+
+  const std::string report = run_early_reply("echo paid; save paid");
+
+  EXPECT_TRUE(has_text(report, "distinct failures: 0 new, 1 in the baseline"));
+  EXPECT_FALSE(has_text(report, "not found"));
+}
+
 TEST_F(EveryCause, IsOneIfOneSyncFixesSeveralLosses) {
   run("echo saved >new; sync new; mv new data; echo done", kSavedCheck);
 
@@ -175,6 +233,13 @@ TEST(NamePattern, OmitsGeneratedParts) {
   EXPECT_EQ(name_pattern("3f2a9c1e-abcd-4e0f-9a7b-0c1d2e3f4a5b.db"), "*-*-*-*-*.db");
   EXPECT_EQ(name_pattern("seg-qw_rty.log", true), "seg-*.log");
   EXPECT_EQ(name_pattern("my #1"), "my%20%23*");
+}
+
+TEST(LinePattern, IsThatOfTheFirstWord) {
+  EXPECT_EQ(line_pattern("  paid\torder 17"), "paid");
+  EXPECT_EQ(line_pattern("put:17#a\r"), "put:*%23a");
+  EXPECT_EQ(line_pattern(" "), "(empty)");
+  EXPECT_EQ(line_pattern(std::string(1000, 'x')), std::string(40, 'x'));
 }
 
 TEST(FunctionName, OmitsHashesAndCopies) {

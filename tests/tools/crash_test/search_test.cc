@@ -1,6 +1,7 @@
 // The order of the search, its coverage, and the reports of a failure.
 #include <filesystem>
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -79,6 +80,19 @@ TEST_F(StateSearch, PlansNoMorePairsForALongerRunOfTheSameCalls) {
 
   EXPECT_GT(few, 0U);
   EXPECT_EQ(pairs_of("300"), few);
+}
+
+TEST_F(StateSearch, PlansNoMoreForDirectoriesWithNamesThanWithNumbers) {
+  options_.states = 1;
+  const auto plan_of = [&](const std::string& names) {
+    run("for d in " + names + "; do mkdir new; echo >new/log; mv new $d; echo $d; done", "true");
+    return std::pair(result_.coverage->call_sites.total, result_.coverage->pairs.total);
+  };
+
+  const auto numbered = plan_of("d1 d2 d3 d4 d5");
+
+  EXPECT_GT(numbered.first, 0U);
+  EXPECT_EQ(plan_of("orders users mail audit visits"), numbered);
 }
 
 TEST_F(StateSearch, DrawsNoSubsetsIfEachChangeIsSyncedAlone) {

@@ -69,6 +69,7 @@ add_library(oncelog_crash_test STATIC
   trace/directory.cc
   trace/file_tree.cc
   trace/owner_access.cc
+  trace/sibling_directories.cc
   trace/sites.cc
   trace/stack.cc
   trace/symbol_names.cc

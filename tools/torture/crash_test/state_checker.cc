@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <tuple>
 #include <utility>
 
 #include "tools/common/text.h"
@@ -17,6 +18,21 @@ constexpr std::size_t kDiagnosisChecksMax = 300;
 
 std::uint64_t state_key(const FileTree& tree, std::string_view lines) {
   return combine_hashes(tree.digest(), hash_of(lines));
+}
+
+/// A cause has its grouped id, unless the baseline accepts only the plain one. The same cause in
+/// another directory is then still searched for, and reported.
+std::pair<std::string, IdForm> choose_id(const Trace& trace, const CrashState& reduced,
+                                         bool is_first_start, const TestOptions& options) {
+  const auto id_in = [&](IdForm form) {
+    std::string id = cause_id(trace, reduced, form);
+    if (is_first_start && !id.empty()) id += kFirstStartContext;
+    return std::pair(id, form);
+  };
+  auto grouped = id_in(IdForm::kGrouped);
+  if (options.baseline.accepts(grouped.first)) return grouped;
+  auto plain = id_in(IdForm::kPlain);
+  return options.baseline.accepts(plain.first) ? plain : grouped;
 }
 
 }  // namespace
@@ -158,24 +174,25 @@ Status StateChecker::explain(Search& search, const CrashState& state) {
   ONCELOG_TRY_ASSIGN(const Reduction reduction,
                      reduce_state(trace, state, {fails, is_out_of_time}));
   const CrashState& reduced = reduction.state;
-  FoundCauses found = found_;
   // The unreduced state decides. A write of the first start that is never synced can be reduced to
   // a crash before the first line, although it also loses acknowledged data.
   const bool is_first_start =
       trace.lines_at(state.point).empty() && !session_.probe_states().end().lines.empty();
-  if (reduction.equivalent) found.add(trace, *reduction.equivalent, is_first_start);
-  if (found.add(trace, reduced, is_first_start)) {
+  IdForm form = IdForm::kPlain;  // explains the fewest other losses
+  if (!found_.contains(trace, reduced, is_first_start)) {
     ONCELOG_TRY_ASSIGN(const Verdict verdict, verdict_of(search, reduced));
     ONCELOG_TRY_ASSIGN(const bool repeats, is_repeatable(search, reduced, passing));
     if (!repeats) return fail(search, reduced, verdict, false);
     CheckFailure failure{{}, verdict.failure, verdict.output};
     ONCELOG_TRY_ASSIGN(failure.diagnosis, diagnose(trace, state, reduction,
                                                    {session_.options().ordering, tree_fails}));
-    if (reduction.is_minimal) failure.id = cause_id(trace, reduced);
-    if (is_first_start && !failure.id.empty()) failure.id += kFirstStartContext;
+    form = IdForm::kGrouped;
+    if (reduction.is_minimal)
+      std::tie(failure.id, form) = choose_id(trace, reduced, is_first_start, session_.options());
     ONCELOG_TRY(add_failure(search, reduced, std::move(failure)));
   }
-  found_ = std::move(found);
+  if (reduction.equivalent) found_.add(trace, *reduction.equivalent, is_first_start, form);
+  found_.add(trace, reduced, is_first_start, form);
   return {};
 }
 

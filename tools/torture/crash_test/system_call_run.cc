@@ -3,6 +3,7 @@
 // The first recording runs at full speed, without a fault. Each fault needs a recording of its own,
 // and so do slow syncs.
 #include <algorithm>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -139,11 +140,13 @@ class SystemCallRun {
             .directory = session_.work(),
             .seconds = session_.workload_seconds(),
             .bytes_max = static_cast<std::size_t>(options_.recording_mib) << 20U,
-            .progress = [this](std::size_t operations, std::size_t bytes) {
-              session_.show_progress([&] {
-                return tools::text("recorded {} operations, {} MiB", operations, bytes >> 20U);
-              });
-            }};
+            .progress =
+                [this](std::size_t operations, std::size_t bytes) {
+                  session_.show_progress([&] {
+                    return tools::text("recorded {} operations, {} MiB", operations, bytes >> 20U);
+                  });
+                },
+            .siblings = siblings_};
   }
 
   Result<Recording> record_workload(const std::optional<Fault>& fault, bool is_slow = false) {
@@ -299,6 +302,7 @@ class SystemCallRun {
 
   Session& session_;
   const TestOptions& options_;
+  const std::shared_ptr<SiblingDirectories> siblings_ = std::make_shared<SiblingDirectories>();
   StateChecker checker_;
   RecoverySearch recoveries_;
   Coverage coverage_;

@@ -107,7 +107,7 @@ Result<Recording> record(const RecordOptions& options) {
   RecorderState state{builder, faults, slow_syncs, out, recording.seen};
   ONCELOG_TRY_ASSIGN(recording.exit_code,
                      run_traced(options, state, options.earlier_lines ? errors : out, errors));
-  if (const Status ended = builder.end(); !ended.ok()) {
+  if (const Status ended = builder.end(*options.siblings); !ended.ok()) {
     const bool is_unseen = ended.error().code == ErrorCode::kUnsupported;
     return is_unseen && recording.seen.has_hidden_process ? hidden_process_error() : ended.error();
   }

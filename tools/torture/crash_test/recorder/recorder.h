@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "oncelog/result.h"
 
 #include "tools/torture/crash_test/recorder/call.h"
+#include "tools/torture/crash_test/trace/sibling_directories.h"
 #include "tools/torture/crash_test/trace/trace.h"
 
 namespace oncelog::crash_test {
@@ -30,6 +32,8 @@ struct RecordOptions {
   const Trace* killed = nullptr;
   std::size_t kill_point = 0;
   std::function<void(std::size_t operations, std::size_t bytes)> progress = {};
+  /// Shared by the recordings of a run.
+  std::shared_ptr<SiblingDirectories> siblings = std::make_shared<SiblingDirectories>();
 };
 
 struct Recording {

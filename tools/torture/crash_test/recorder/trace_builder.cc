@@ -110,7 +110,7 @@ Status TraceBuilder::resume(const Trace& killed, std::size_t point) {
   trace_.stacks = killed.stacks;
   trace_.fault = killed.fault;
   trace_.restart = point;
-  trace_.file_patterns = killed.file_patterns;
+  trace_.patterns = killed.patterns;
   line_begin_ = trace_.output.size();
   for (const Operation& operation : trace_.operations)
     ONCELOG_TRY(tree_.apply(operation));
@@ -135,7 +135,7 @@ Status TraceBuilder::import_entry(const std::string& path, const struct stat& st
   return add_differences(*file, kInitialState);
 }
 
-Status TraceBuilder::end() {
+Status TraceBuilder::end(SiblingDirectories& siblings) {
   ONCELOG_TRY(add_all_stores());
   const UnlockedDirectory real(directory_);
   ONCELOG_TRY(real.status());
@@ -149,7 +149,7 @@ Status TraceBuilder::end() {
   for (const std::string& path : real.paths()) {
     if (!std::ranges::binary_search(recorded, path)) return unrecorded_change(path);
   }
-  add_patterns_to_sites(trace_);
+  add_patterns_to_sites(trace_, siblings);
   return {};
 }
 

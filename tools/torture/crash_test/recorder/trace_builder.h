@@ -21,6 +21,7 @@
 
 #include "storage/io/unique_fd.h"
 #include "tools/torture/crash_test/trace/file_tree.h"
+#include "tools/torture/crash_test/trace/sibling_directories.h"
 #include "tools/torture/crash_test/trace/trace.h"
 
 namespace oncelog::crash_test {
@@ -51,7 +52,7 @@ class TraceBuilder {
   /// REQUIRES: the directory has the files of that point.
   Status resume(const Trace& killed, std::size_t point);
   /// Fails if the directory differs from the recording. REQUIRES: the program has ended.
-  Status end();
+  Status end(SiblingDirectories& siblings);
   Trace& trace() { return trace_; }
   std::size_t bytes() const { return bytes_; }
   std::uint64_t last_sequence() const { return tree_.disk().last_sequence(); }

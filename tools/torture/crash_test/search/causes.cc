@@ -10,6 +10,7 @@ namespace {
 
 /// The innermost function is often a wrapper that all of a program's writes share.
 constexpr std::size_t kFunctionsInId = 3;
+constexpr std::array kIdForms{IdForm::kGrouped, IdForm::kPlain};
 
 struct Blame {
   CauseKind kind = CauseKind::kUnsynced;
@@ -37,20 +38,30 @@ std::vector<Blame> blames_of(const Trace& trace, const CrashState& reduced) {
   return blames;
 }
 
-std::uint64_t blame_key(const Trace& trace, const Blame& blame) {
+std::uint64_t blame_key(const Trace& trace, const Blame& blame, IdForm form) {
   return combine_hashes(
-      combine_hashes(trace.operations[blame.operation].site, hash_of(blame.context)),
+      combine_hashes(trace.operations[blame.operation].site_in(form), hash_of(blame.context)),
       static_cast<std::uint64_t>(blame.kind));
+}
+
+std::set<std::uint64_t> blame_keys(const Trace& trace, const CrashState& reduced, IdForm form) {
+  std::set<std::uint64_t> keys;
+  for (const Blame& blame : blames_of(trace, reduced))
+    keys.insert(blame_key(trace, blame, form));
+  return keys;
 }
 
 /// The keys of all causes that would explain a failure with this loss.
 std::vector<std::uint64_t> keys_explaining(const Trace& trace, const Loss& loss,
                                            std::size_t point) {
   const Blame blame = blame_of(trace, loss, point);
-  std::vector<std::uint64_t> keys{blame_key(trace, blame),
-                                  blame_key(trace, {blame.kind, loss.operation})};
-  if (loss.kind != LossKind::kWhole)
-    keys.push_back(blame_key(trace, {CauseKind::kTorn, loss.operation}));
+  std::vector<std::uint64_t> keys;
+  for (const IdForm form : kIdForms) {
+    keys.push_back(blame_key(trace, blame, form));
+    keys.push_back(blame_key(trace, {blame.kind, loss.operation}, form));
+    if (loss.kind != LossKind::kWhole)
+      keys.push_back(blame_key(trace, {CauseKind::kTorn, loss.operation}, form));
+  }
   return keys;
 }
 
@@ -63,11 +74,12 @@ std::string_view verb_of(OperationKind kind) {
   return kVerbs.at(static_cast<std::size_t>(kind));
 }
 
-std::string blame_id(const Trace& trace, const Blame& blame) {
+std::string blame_id(const Trace& trace, const Blame& blame, IdForm form) {
   const Operation& operation = trace.operations[blame.operation];
   std::string id = tools::text("{} {}", kCauseKindNames.at(static_cast<std::size_t>(blame.kind)),
                                verb_of(operation.kind));
-  if (!operation.path.empty()) id += ' ' + trace.file_patterns.at(operation.site);
+  const std::string& pattern = trace.patterns.at(operation.site_in(form));
+  if (!pattern.empty()) id += ' ' + pattern;
   const std::vector<std::string> functions = symbolize(trace.stacks[operation.stack]).functions;
   for (std::size_t i = 0; i < std::min(functions.size(), kFunctionsInId); ++i)
     id += (i == 0 ? " in " : " < ") + functions[i];
@@ -80,11 +92,12 @@ bool is_caused_by_fault(const Trace& trace, const CrashState& reduced) {
   return reduced.losses.empty() && trace.fault && *trace.fault < reduced.point;
 }
 
-std::string cause_id(const Trace& trace, const CrashState& reduced) {
+std::string cause_id(const Trace& trace, const CrashState& reduced, IdForm form) {
   std::set<std::uint64_t> keys;
   std::set<std::string> parts;
   for (const Blame& blame : blames_of(trace, reduced)) {
-    if (keys.insert(blame_key(trace, blame)).second) parts.insert(blame_id(trace, blame));
+    if (keys.insert(blame_key(trace, blame, form)).second)
+      parts.insert(blame_id(trace, blame, form));
   }
   std::string id;
   for (const std::string& part : parts)
@@ -97,17 +110,22 @@ bool FoundCauses::is_known(const Keys& keys, bool is_first_start) const {
   return found != causes_.end() && (is_first_start || !found->second);
 }
 
-bool FoundCauses::add(const Trace& trace, const CrashState& reduced, bool is_first_start) {
-  // The fault is not to blame for a state that fails without it too.
-  if (is_caused_by_fault(trace, reduced) &&
-      is_known({blame_key(trace, {CauseKind::kPremature, reduced.point - 1})}, is_first_start))
-    return false;
-  Keys keys;
-  for (const Blame& blame : blames_of(trace, reduced))
-    keys.insert(blame_key(trace, blame));
-  if (is_known(keys, is_first_start)) return false;
-  causes_[keys] = is_first_start;
-  return true;
+bool FoundCauses::contains(const Trace& trace, const CrashState& reduced,
+                           bool is_first_start) const {
+  return std::ranges::any_of(kIdForms, [&](IdForm form) {
+    // The fault is not to blame for a state that fails without it too.
+    if (is_caused_by_fault(trace, reduced) &&
+        is_known({blame_key(trace, {CauseKind::kPremature, reduced.point - 1}, form)},
+                 is_first_start))
+      return true;
+    return is_known(blame_keys(trace, reduced, form), is_first_start);
+  });
+}
+
+void FoundCauses::add(const Trace& trace, const CrashState& reduced, bool is_first_start,
+                      IdForm form) {
+  if (!contains(trace, reduced, is_first_start))
+    causes_[blame_keys(trace, reduced, form)] = is_first_start;
 }
 
 CrashState FoundCauses::without_found_losses(const Trace& trace, CrashState state) const {

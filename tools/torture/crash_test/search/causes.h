@@ -36,7 +36,7 @@ inline constexpr std::string_view kFirstStartContext = " before the first line";
 
 /// For example "unsynced write log-* in append < main". It has no address, line number or random
 /// name. Empty if the state precedes the first operation. REQUIRES: `reduced` is minimal.
-std::string cause_id(const Trace& trace, const CrashState& reduced);
+std::string cause_id(const Trace& trace, const CrashState& reduced, IdForm form);
 
 /// Whether the trace's fault explains the failure of a reduced state.
 bool is_caused_by_fault(const Trace& trace, const CrashState& reduced);
@@ -44,9 +44,11 @@ bool is_caused_by_fault(const Trace& trace, const CrashState& reduced);
 /// Identifies causes by their call sites, which is cheap, but valid only within one run.
 class FoundCauses {
  public:
-  /// Returns false if the cause of this reduced state was found before. A cause that was found in a
-  /// first start does not explain a failure with acknowledged lines.
-  bool add(const Trace& trace, const CrashState& reduced, bool is_first_start);
+  /// Whether the cause of this reduced state was found before. A cause that was found in a first
+  /// start does not explain a failure with acknowledged lines.
+  bool contains(const Trace& trace, const CrashState& reduced, bool is_first_start) const;
+  /// The cause then explains the failures that have the same id in `form`.
+  void add(const Trace& trace, const CrashState& reduced, bool is_first_start, IdForm form);
   /// Removes the losses that are known to fail, because they would hide other causes.
   CrashState without_found_losses(const Trace& trace, CrashState state) const;
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include "tools/common/text.h"
 
@@ -78,18 +79,43 @@ class PathPatterns {
   }
 
   void step_back_over(const Operation& operation) {
-    constexpr std::string_view kSuffix = "(temporary)";
     if (operation.kind != OperationKind::kRename) return;
     temporary_.erase(operation.path);
     // A file that gets a suffix is being rotated or deleted.
     if (!operation.path.starts_with(operation.source))
-      temporary_[operation.source] = of(operation.path).append(kSuffix);
+      temporary_[operation.source] = of(operation.path).append(kTemporarySuffix);
   }
 
  private:
   std::map<std::string, bool> may_be_random_;     // by path
   std::map<std::string, std::string> temporary_;  // the patterns of paths that are renamed later
 };
+
+/// The pattern of an operation's or a possible fault's path.
+struct PatternUse {
+  std::string pattern;
+  std::uint64_t* site = nullptr;
+  Operation* operation = nullptr;  ///< null for a fault
+};
+
+std::vector<PatternUse> uses_of_patterns(Trace& trace) {
+  std::vector<PatternUse> uses;
+  PathPatterns patterns(trace);
+  auto fault = trace.possible_faults.rbegin();
+  for (std::size_t point = trace.operations.size();; --point) {
+    for (; fault != trace.possible_faults.rend() && fault->point == point; ++fault)
+      uses.push_back({patterns.of(fault->path), &fault->site});
+    if (point == trace.restart.value_or(trace.begin)) return uses;
+    Operation& operation = trace.operations[point - 1];
+    patterns.step_back_over(operation);
+    uses.push_back({patterns.of(operation.path), &operation.site, &operation});
+  }
+}
+
+/// Returns the pattern's key in `Trace::patterns`.
+std::uint64_t add_pattern(Trace& trace, std::uint64_t site, const std::string& pattern) {
+  return trace.patterns.try_emplace(combine_hashes(site, hash_of(pattern)), pattern).first->first;
+}
 
 }  // namespace
 
@@ -113,18 +139,33 @@ std::string name_pattern(std::string_view name, bool may_be_random) {
   return pattern;
 }
 
-void add_patterns_to_sites(Trace& trace) {
-  PathPatterns patterns(trace);
-  auto fault = trace.possible_faults.rbegin();
-  for (std::size_t point = trace.operations.size();; --point) {
-    for (; fault != trace.possible_faults.rend() && fault->point == point; ++fault)
-      fault->site = combine_hashes(fault->site, hash_of(patterns.of(fault->path)));
-    if (point == trace.restart.value_or(trace.begin)) return;
-    Operation& operation = trace.operations[point - 1];
-    patterns.step_back_over(operation);
-    const std::string pattern = patterns.of(operation.path);
-    operation.site = combine_hashes(operation.site, hash_of(pattern));
-    trace.file_patterns.try_emplace(operation.site, pattern);
+std::string line_pattern(std::string_view line) {
+  constexpr std::string_view kSpace = " \t\r";
+  constexpr std::size_t kPatternBytesMax = 40;
+  line.remove_prefix(std::min(line.find_first_not_of(kSpace), line.size()));
+  if (line.empty()) return "(empty)";
+  return name_pattern(line.substr(0, line.find_first_of(kSpace))).substr(0, kPatternBytesMax);
+}
+
+void add_patterns_to_sites(Trace& trace, SiblingDirectories& siblings) {
+  const std::vector<PatternUse> uses = uses_of_patterns(trace);
+  CallsByPattern calls;
+  for (const PatternUse& use : uses) {
+    if (use.operation == nullptr) continue;
+    // Not the stack, which depends on the thread that happens to handle a directory.
+    calls[use.pattern].insert(combine_hashes(hash_of(use.operation->call),
+                                             static_cast<std::uint64_t>(use.operation->kind)));
+  }
+  siblings.regroup(calls);
+  for (const auto& [pattern, site, operation] : uses) {
+    if (operation != nullptr) {
+      // A line's word is not in `site`: arbitrary words would multiply the states to be tested.
+      const bool is_line = operation->kind == OperationKind::kLine;
+      operation->plain_site = add_pattern(trace, *site, pattern);
+      operation->grouped_site = add_pattern(
+          trace, *site, is_line ? line_pattern(operation->data) : siblings.id_of(pattern));
+    }
+    *site = combine_hashes(*site, siblings.site_of(pattern));
   }
 }
 

@@ -42,6 +42,12 @@ enum class OperationKind : std::uint8_t {
   kLine,
 };
 
+/// What the id of a cause says about an operation, besides its kind and stack.
+enum class IdForm : std::uint8_t {
+  kGrouped,  ///< the first word of a line; "(any)" for directories that get the same calls
+  kPlain,    ///< nothing about a line; the pattern of every directory's name
+};
+
 struct Operation {
   OperationKind kind = OperationKind::kLine;
   sim::InodeId file = sim::kNoInode;
@@ -57,7 +63,14 @@ struct Operation {
   std::uint64_t sequence = 0;
   std::string_view call = {};  ///< the system call's name, a literal
   std::size_t stack = 0;       ///< in `Trace::stacks`
-  std::uint64_t site = 0;      ///< equal for one kind of operation, stack and pattern of file name
+  /// Equal for one kind of operation, stack and pattern of file name, in a group of directories.
+  std::uint64_t site = 0;
+  std::uint64_t grouped_site = 0;  ///< equal if the ids are, with IdForm::kGrouped
+  std::uint64_t plain_site = 0;    ///< likewise with IdForm::kPlain
+
+  std::uint64_t site_in(IdForm form) const {
+    return form == IdForm::kGrouped ? grouped_site : plain_site;
+  }
 };
 
 enum class FaultKind : std::uint8_t { kSync, kSpace };
@@ -79,7 +92,7 @@ struct Trace {
   std::vector<Fault> possible_faults;
   std::optional<std::size_t> fault;    ///< the operation at which one was injected
   std::optional<std::size_t> restart;  ///< the point of a kill; the recovery's operations follow
-  std::map<std::uint64_t, std::string> file_patterns;  ///< by site
+  std::map<std::uint64_t, std::string> patterns;  ///< of a file or line, by `site_in`
 
   /// The complete lines that were printed before a crash point.
   std::string_view lines_at(std::size_t point) const;
