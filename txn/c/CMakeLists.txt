@@ -5,6 +5,7 @@
 # These wrappers gain nothing from -O2.
 string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_library(oncelog_c SHARED
+  append_options.cc
   arguments.cc
   backend.cc
   backup.cc
@@ -21,6 +22,7 @@ add_library(oncelog_c SHARED
   groups.cc
   identity.cc
   log.cc
+  log_records.cc
   maintenance.cc
   offsets.cc
   producer.cc
@@ -53,6 +55,7 @@ target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c/producer.h
   ../include/oncelog/c/queue.h
   ../include/oncelog/c/read_only.h
+  ../include/oncelog/c/records.h
   ../include/oncelog/c/remote.h
   ../include/oncelog/c/replication.h
   ../include/oncelog/c/state.h

@@ -16,9 +16,17 @@ Status check_range(std::string_view name, std::int64_t value, std::int64_t min, 
   return invalid(name, problem);
 }
 
-Status check_flags(std::uint32_t flags, std::uint32_t known) {
+Status check_flags(std::uint64_t flags, std::uint64_t known) {
   if ((flags & ~known) == 0) return {};
   return invalid("flags", "has unsupported bits: " + std::to_string(flags & ~known));
+}
+
+Result<std::optional<std::int64_t>> import_optional(std::string_view name, std::int64_t value,
+                                                    std::uint64_t flags, NamedFlag flag) {
+  ONCELOG_TRY(check_range(name, value, 0));
+  if ((flags & flag.bit) != 0) return std::optional(value);
+  if (value != 0) return invalid(name, std::string("is set without ").append(flag.name));
+  return std::optional<std::int64_t>();
 }
 
 Result<std::span<const std::byte>> import_bytes(std::string_view name, const void* data,

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,7 +32,15 @@
     *(pointer) = nullptr;               \
   } while (false)
 
+/// A `NamedFlag` for a constant of the C API.
+#define ONCELOG_FLAG(constant) (::oncelog::c::NamedFlag{constant, #constant})
+
 namespace oncelog::c {
+
+struct NamedFlag {
+  std::uint64_t bit;
+  std::string_view name;
+};
 
 template <class Pointer>
 bool is_inherited_handle([[maybe_unused]] Pointer pointer) {
@@ -46,7 +55,11 @@ bool is_inherited_handle([[maybe_unused]] Pointer pointer) {
 Error invalid(std::string_view name, std::string_view problem);
 Status check_range(std::string_view name, std::int64_t value, std::int64_t min,
                    std::int64_t max = INT64_MAX);
-Status check_flags(std::uint32_t flags, std::uint32_t known);
+Status check_flags(std::uint64_t flags, std::uint64_t known);
+/// For a field that counts only if `flags` has `flag`, because 0 is a valid value. It must not be
+/// negative, and must be 0 without the flag.
+Result<std::optional<std::int64_t>> import_optional(std::string_view name, std::int64_t value,
+                                                    std::uint64_t flags, NamedFlag flag);
 Result<std::span<const std::byte>> import_bytes(std::string_view name, const void* data,
                                                 std::size_t size);
 /// Null is empty.
@@ -70,6 +83,12 @@ inline constexpr std::size_t kFirstSize = sizeof(Struct);
 template <>
 inline constexpr std::size_t kFirstSize<oncelog_watermarks> = offsetof(oncelog_watermarks,
                                                                        acknowledged_end);
+template <>
+inline constexpr std::size_t kFirstSize<oncelog_append_options> = offsetof(oncelog_append_options,
+                                                                           expected_offset);
+template <>
+inline constexpr std::size_t kFirstSize<oncelog_fetch_request> = offsetof(oncelog_fetch_request,
+                                                                          end_offset);
 
 Status check_struct_size(std::string_view name, std::size_t size, std::size_t first_size);
 /// Rejects a struct from a newer header that sets a field after the first `known` bytes.

@@ -15,6 +15,8 @@
 
 namespace oncelog::c {
 
+inline constexpr const char* kStoreWasFreed = "the store was freed; the outcome is unknown";
+
 /// A pending callback. An unclean shutdown destroys C++ callbacks without running them. C callers
 /// free their context in the callback, so the destructor reports that case as an error.
 ///
@@ -24,15 +26,15 @@ class Completion {
  public:
   using Callback = void (*)(void*, const oncelog_error*, Value...);
 
-  /// `if_dropped` is the message of that error.
-  Completion(Callback callback, void* context,
-             const char* if_dropped = "the store was freed; the outcome is unknown")
-      : callback_(callback), context_(context), if_dropped_(if_dropped) {}
+  /// `if_dropped` is the message of that error, and `code` its code.
+  Completion(Callback callback, void* context, const char* if_dropped = kStoreWasFreed,
+             ErrorCode code = ErrorCode::kNotOpen)
+      : callback_(callback), context_(context), if_dropped_(if_dropped), code_(code) {}
   Completion(const Completion&) = delete;
   Completion& operator=(const Completion&) = delete;
   ~Completion() {
     if (callback_ == nullptr) return;
-    report(guarded([this] { return make_error(ErrorCode::kNotOpen, if_dropped_); }));
+    report(guarded([this] { return make_error(code_, if_dropped_); }));
   }
 
   void succeed(Value... value) noexcept { run(nullptr, value...); }
@@ -59,6 +61,7 @@ class Completion {
   Callback callback_;
   void* context_;
   const char* if_dropped_;
+  ErrorCode code_;
 };
 
 /// Converts to the callback of any C++ call. That runs on `queue`, unless it is null.
@@ -83,17 +86,20 @@ auto route_callback([[maybe_unused]] const Handle& handle, Function function) {
   }
 }
 
-/// Calls `start` with a C++ callback that completes `done`. For a callback that takes a struct,
-/// `convert` makes it from the result's value. If `start` throws, `done` never runs. `handle` is
-/// copied for the duration of `start`, because `done` may free it on another thread meanwhile.
-template <class Handle, class... Value, class Start, class Convert = std::nullptr_t>
+/// Calls `start` with a C++ callback that completes `done`. For a callback that takes a struct or
+/// an array, `convert` makes it from the result's value. If `start` throws, `done` never runs.
+/// `handle` is copied for the duration of `start`, because `done` may free it on another thread
+/// meanwhile.
+template <ErrorCode kIfDropped = ErrorCode::kNotOpen, class Handle, class... Value, class Start,
+          class Convert = std::nullptr_t>
 Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error*, Value...),
                    void* context, const Start& start,
                    [[maybe_unused]] const Convert& convert = nullptr) {
   ONCELOG_REQUIRE(done);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the copy keeps the store alive.
   [[maybe_unused]] const Handle held = handle;
-  const auto completion = std::make_shared<Completion<Value...>>(done, context);
+  const auto completion =
+      std::make_shared<Completion<Value...>>(done, context, kStoreWasFreed, kIfDropped);
   try {
     start(route_callback(held, [=](const auto& result) {
       if (!result.ok()) {
@@ -102,6 +108,8 @@ Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error
         completion->succeed();
       } else if constexpr (std::is_null_pointer_v<Convert>) {
         completion->succeed(static_cast<Value>(*result)...);
+      } else if constexpr (requires { convert(*result).data(); }) {
+        completion->succeed(convert(*result).data());
       } else {
         const auto value = convert(*result);
         completion->succeed(&value);

@@ -16,6 +16,7 @@
 
 #include "txn/c/arguments.h"
 #include "txn/c/error.h"
+#include "txn/log/settings/user_data.h"
 
 namespace oncelog::c {
 namespace {
@@ -269,8 +270,10 @@ Status configure_new_log(const oncelog_config* config, NewLog& log) {
 Status visit_settings(const Result<LogOptions>& options, oncelog_setting_visitor visit,
                       void* context) {
   if (!options.ok()) return options.error();
-  for (const auto& [name, value] : stored_config(*options))
-    visit(context, name.c_str(), value.c_str());
+  for (const auto& [name, value] : stored_config(*options)) {
+    // A C string would shorten the user's data at its first NUL.
+    if (name != kUserDataSetting) visit(context, name.c_str(), value.c_str());
+  }
   return {};
 }
 
@@ -419,6 +422,15 @@ oncelog_error* oncelog_config_add_data_dir(oncelog_config* config, const char* p
     if (!list.empty() && !list.ends_with(kPathEnd))
       return invalid("log.dirs", "cannot be set together with a list of paths");
     list += std::string(path) + kPathEnd;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_config_set_user_data(oncelog_config* config, const void* data, size_t size) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(config);
+    ONCELOG_TRY_ASSIGN(std::string value, import_string("data", {data, size}));
+    config->values.insert_or_assign(kUserDataSetting, std::move(value));
     return {};
   });
 }

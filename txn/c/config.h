@@ -26,7 +26,7 @@ Result<ReadOnlyOptions> read_only_options(const oncelog_config* config);
 Result<LogOptions> log_options(const oncelog_config* config, LogOptions options);
 /// Sets the options, and the data directories from log.dirs.
 Status configure_new_log(const oncelog_config* config, NewLog& log);
-/// Reports the settings of `options` that are stored with a log.
+/// Reports the settings of `options` that are stored with a log, except user.data.
 Status visit_settings(const Result<LogOptions>& options, oncelog_setting_visitor visit,
                       void* context);
 

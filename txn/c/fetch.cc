@@ -37,7 +37,7 @@ Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) 
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("request", request));
   ONCELOG_TRY(check_flags(given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC |
                                            ONCELOG_FETCH_VERDICTS | ONCELOG_FETCH_VERIFY_EPOCHS |
-                                           ONCELOG_FETCH_FILE_RANGES));
+                                           ONCELOG_FETCH_FILE_RANGES | ONCELOG_FETCH_END_OFFSET));
   ONCELOG_TRY(check_range("bytes_max", given.bytes_max, 0));
   FetchRequest result{.offset = given.offset,
                       .at_least_one = (given.flags & ONCELOG_FETCH_STRICT_SIZE) == 0,
@@ -48,6 +48,8 @@ Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) 
   result.file_ranges_only = (given.flags & ONCELOG_FETCH_FILE_RANGES) != 0;
   if (!result.verify_crc) result.range_check = RangeCheck::kNever;
   if (given.bytes_max != 0) result.bytes_max = given.bytes_max;
+  ONCELOG_TRY_ASSIGN(result.end_offset, import_optional("end_offset", given.end_offset, given.flags,
+                                                        ONCELOG_FLAG(ONCELOG_FETCH_END_OFFSET)));
   return result;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "txn/c/append_options.h"
 #include "txn/c/arguments.h"
 #include "txn/c/completion.h"
 #include "txn/c/config.h"
@@ -17,30 +18,6 @@ namespace {
 SettingsChange options_change(const oncelog_config& config) {
   return {[config](const LogOptions& current) { return log_options(&config, current); },
           config.values};
-}
-
-Result<AppendOptions> import_append_options(const oncelog_append_options* options,
-                                            const oncelog_buffer& buffer) {
-  AppendOptions result;
-  result.transaction_version = buffer.transaction_version;
-  if (options == nullptr) return result;
-  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
-  ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_CHECK_LEADER_EPOCH |
-                                           ONCELOG_APPEND_VALIDATE_IN_BACKGROUND));
-  ONCELOG_TRY(check_range("leader_epoch", given.leader_epoch, 0));
-  ONCELOG_TRY(check_range("transaction_version", given.transaction_version, 0, 2));
-  ONCELOG_TRY(check_range("guard", given.guard, 0));
-  ONCELOG_TRY_ASSIGN(result.origin, import_enum("origin", given.origin, AppendOrigin::kReplica));
-  if ((given.flags & ONCELOG_APPEND_DURABLE) != 0) result.durability = Durability::kDurable;
-  if ((given.flags & ONCELOG_APPEND_CHECK_LEADER_EPOCH) != 0) {
-    result.leader_epoch = given.leader_epoch;
-  } else if (given.leader_epoch != 0) {
-    return invalid("leader_epoch", "is set without ONCELOG_APPEND_CHECK_LEADER_EPOCH");
-  }
-  if (given.transaction_version != 0) result.transaction_version = given.transaction_version;
-  result.guard = given.guard;
-  result.validate_in_background = (given.flags & ONCELOG_APPEND_VALIDATE_IN_BACKGROUND) != 0;
-  return result;
 }
 
 Result<ProduceOptions> import_produce_options(const oncelog_produce_options* options) {
@@ -91,16 +68,6 @@ Result<ImportedBatches> import_batches(const oncelog_coordinator* coordinator,
   return imported;
 }
 
-oncelog_append_result export_append(const AppendResult& result) {
-  return {.struct_size = sizeof(oncelog_append_result),
-          .first_offset = result.first_offset,
-          .last_offset = result.last_offset,
-          .log_append_time_ms = result.log_append_time,
-          .log_start = result.log_start,
-          .duplicate = result.duplicate ? 1 : 0,
-          .durable = result.durable ? 1 : 0};
-}
-
 void visit_produced(const ProduceResults& results, oncelog_produce_visitor visit, void* context) {
   for (std::size_t i = 0; i < results.size(); ++i) {
     if (results[i].ok()) {
@@ -124,7 +91,8 @@ oncelog_error* oncelog_log_append(oncelog_log* log, oncelog_buffer* buffer,
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(buffer);
     ONCELOG_TRY(check_struct("result", result));
-    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options, *buffer));
+    ONCELOG_TRY_ASSIGN(const AppendOptions checked,
+                       import_append_options(options, buffer->transaction_version));
     ONCELOG_TRY_ASSIGN(const auto appended, log->log->append(std::move(buffer->bytes), checked));
     export_struct(export_append(appended), result);
     return {};
@@ -138,7 +106,8 @@ oncelog_error* oncelog_log_append_async(oncelog_log* log, oncelog_buffer* buffer
     const std::unique_ptr<oncelog_buffer> consumed(buffer);
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(buffer);
-    ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options, *buffer));
+    ONCELOG_TRY_ASSIGN(const AppendOptions checked,
+                       import_append_options(options, buffer->transaction_version));
     const auto start = [&](auto callback) {
       log->log->append(std::move(buffer->bytes), checked, std::move(callback));
     };
@@ -285,6 +254,15 @@ oncelog_error* oncelog_log_list_settings(oncelog_log* log, oncelog_setting_visit
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(visit);
     return visit_settings(log->log->options(), visit, context);
+  });
+}
+
+oncelog_error* oncelog_log_user_data(oncelog_log* log, oncelog_buffer** data) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(data);
+    ONCELOG_REQUIRE(log);
+    *data = export_text(log->log->options().user_data);
+    return {};
   });
 }
 

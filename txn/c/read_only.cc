@@ -111,16 +111,21 @@ oncelog_error* oncelog_read_only_log_read(oncelog_read_only_log* log, int64_t of
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(visit);
     ONCELOG_TRY(check_range("offset", offset, kNoOffset));
-    RecordReadOptions options;
+    ONCELOG_TRY_ASSIGN(RecordReadOptions options, import_read_options(nullptr, isolation));
     if (offset != kNoOffset) options.from = offset;
-    ONCELOG_TRY_ASSIGN(options.isolation,
-                       import_enum("isolation", isolation, Isolation::kUnsynced));
-    std::vector<oncelog_header> headers;
-    const auto on_record = [&](const RecordView& record) {
-      const oncelog_record exported = export_record(record, headers);
-      return visit(context, &exported) != 0;
-    };
-    return export_value(log->log->read(options, on_record), next_offset);
+    return export_value(log->log->read(options, import_visitor(visit, context)), next_offset);
+  });
+}
+
+oncelog_error* oncelog_read_only_log_read_with(oncelog_read_only_log* log,
+                                               const oncelog_read_options* options,
+                                               int32_t isolation, oncelog_record_visitor visit,
+                                               void* context, int64_t* next_offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_REQUIRE(visit);
+    ONCELOG_TRY_ASSIGN(const RecordReadOptions checked, import_read_options(options, isolation));
+    return export_value(log->log->read(checked, import_visitor(visit, context)), next_offset);
   });
 }
 
@@ -152,6 +157,16 @@ oncelog_error* oncelog_read_only_log_list_settings(oncelog_read_only_log* log,
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(visit);
     return visit_settings(log->log->options(), visit, context);
+  });
+}
+
+oncelog_error* oncelog_read_only_log_user_data(oncelog_read_only_log* log, oncelog_buffer** data) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(data);
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY_ASSIGN(const LogOptions options, log->log->options());
+    *data = export_text(options.user_data);
+    return {};
   });
 }
 

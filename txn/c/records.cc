@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "storage/io/system_clock.h"
 #include "txn/c/arguments.h"
@@ -30,11 +31,8 @@ oncelog_bytes export_field(const OptionalBytes& field) {
   return {field->data(), field->size()};
 }
 
-}  // namespace
-
-Result<RecordInput> import_record(const oncelog_record* record, std::size_t batch_bytes) {
-  ONCELOG_REQUIRE(record);
-  ONCELOG_TRY_ASSIGN(const oncelog_record given, import_struct("record", record));
+/// Adds an upper bound of the record's size to `batch_bytes`.
+Result<RecordInput> import_into_batch(const oncelog_record& given, std::size_t& batch_bytes) {
   ONCELOG_TRY(check_range("timestamp_ms", given.timestamp_ms, kNoTimestamp));
   RecordInput input;
   input.timestamp_ms = given.timestamp_ms != 0 ? given.timestamp_ms : SystemClock().wall_ms();
@@ -54,6 +52,53 @@ Result<RecordInput> import_record(const oncelog_record* record, std::size_t batc
   if (batch_bytes <= kBuiltBytesMax) return input;
   return make_error(ErrorCode::kMessageTooLarge,
                     "the batch would exceed 1 GiB: " + std::to_string(batch_bytes) + " bytes");
+}
+
+}  // namespace
+
+Result<RecordInput> import_record(const oncelog_record* record, std::size_t batch_bytes) {
+  ONCELOG_REQUIRE(record);
+  ONCELOG_TRY_ASSIGN(const oncelog_record given, import_struct("record", record));
+  return import_into_batch(given, batch_bytes);
+}
+
+Result<std::vector<RecordInput>> import_records(const oncelog_record* records, std::size_t count) {
+  ONCELOG_TRY_ASSIGN(const auto given, import_array("records", records, count));
+  std::vector<RecordInput> inputs;
+  inputs.reserve(given.size());
+  std::size_t batch_bytes = 0;
+  for (const oncelog_record& record : given) {
+    ONCELOG_TRY_ASSIGN(RecordInput input, import_into_batch(record, batch_bytes));
+    inputs.push_back(std::move(input));
+  }
+  return inputs;
+}
+
+Result<RecordReadOptions> import_read_options(const oncelog_read_options* options,
+                                              std::int32_t isolation) {
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
+  const std::uint64_t flags = given.flags;
+  ONCELOG_TRY(check_flags(flags, ONCELOG_SELECT_FROM | ONCELOG_SELECT_END | ONCELOG_SELECT_COUNT |
+                                     ONCELOG_SELECT_LAST));
+  RecordReadOptions result;
+  ONCELOG_TRY_ASSIGN(result.isolation, import_enum("isolation", isolation, Isolation::kUnsynced));
+  ONCELOG_TRY_ASSIGN(result.from,
+                     import_optional("from", given.from, flags, ONCELOG_FLAG(ONCELOG_SELECT_FROM)));
+  ONCELOG_TRY_ASSIGN(result.end,
+                     import_optional("end", given.end, flags, ONCELOG_FLAG(ONCELOG_SELECT_END)));
+  ONCELOG_TRY_ASSIGN(result.count, import_optional("count", given.count, flags,
+                                                   ONCELOG_FLAG(ONCELOG_SELECT_COUNT)));
+  ONCELOG_TRY_ASSIGN(result.last,
+                     import_optional("last", given.last, flags, ONCELOG_FLAG(ONCELOG_SELECT_LAST)));
+  return result;
+}
+
+RecordVisitor import_visitor(oncelog_record_visitor visit, void* context) {
+  std::vector<oncelog_header> headers;
+  return [visit, context, headers](const RecordView& record) mutable {
+    const oncelog_record exported = export_record(record, headers);
+    return visit(context, &exported) != 0;
+  };
 }
 
 Result<ProducerIdentity> import_producer(std::int64_t id, std::int32_t epoch) {

@@ -52,6 +52,7 @@ void use_coordinator(void);
 void use_logs(void);
 void use_offline_calls(void);
 void use_queues(void);
+void use_records(void);
 void use_remote(void);
 void use_replication(void);
 void use_stores(void);

@@ -140,6 +140,7 @@ int main(void) {
   use_replication();
   use_stores();
   use_logs();
+  use_records();
   use_queues();
   use_clients();
   use_coordinator();

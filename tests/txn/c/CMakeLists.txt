@@ -10,6 +10,7 @@ oncelog_add_tests(oncelog_c_tests unit
   log_test.cc
   opening_test.cc
   parity_test.cc
+  records_test.cc
   remote_test.cc
   transactions_test.cc)
 # The tests initialise structs as C programs do.

@@ -51,8 +51,8 @@ TEST(CAbi, StructsKeepTheirLayout) {
     using S = oncelog_append_options;
     EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, flags), offsetof(S, origin),
                        offsetof(S, leader_epoch), offsetof(S, transaction_version),
-                       offsetof(S, guard), sizeof(S)}),
-              (Numbers{0, 8, 12, 16, 20, 24, 32}));
+                       offsetof(S, guard), offsetof(S, expected_offset), sizeof(S)}),
+              (Numbers{0, 8, 12, 16, 20, 24, 32, 40}));
   }
   {
     using S = oncelog_append_result;
@@ -71,9 +71,10 @@ TEST(CAbi, StructsKeepTheirLayout) {
   }
   {
     using S = oncelog_fetch_request;
-    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, offset), offsetof(S, bytes_max),
-                       offsetof(S, isolation), offsetof(S, flags), sizeof(S)}),
-              (Numbers{0, 8, 16, 24, 28, 32}));
+    EXPECT_EQ(
+        (Numbers{offsetof(S, struct_size), offsetof(S, offset), offsetof(S, bytes_max),
+                 offsetof(S, isolation), offsetof(S, flags), offsetof(S, end_offset), sizeof(S)}),
+        (Numbers{0, 8, 16, 24, 28, 32, 40}));
   }
   {
     using S = oncelog_fetch_result;
@@ -336,7 +337,9 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                           ONCELOG_ERR_REMOTE_UNAVAILABLE,
                           ONCELOG_ERR_REMOTE_CORRUPT,
                           ONCELOG_ERR_INVALID_TOPIC,
-                          ONCELOG_ERR_NOT_ENOUGH_REPLICAS});
+                          ONCELOG_ERR_NOT_ENOUGH_REPLICAS,
+                          ONCELOG_ERR_OFFSET_CONFLICT,
+                          ONCELOG_ERR_OUTCOME_UNKNOWN});
   expect_consecutive(0, {ONCELOG_CODEC_NONE, ONCELOG_CODEC_GZIP, ONCELOG_CODEC_SNAPPY,
                          ONCELOG_CODEC_LZ4, ONCELOG_CODEC_ZSTD});
   EXPECT_EQ(ONCELOG_BATCH_IDEMPOTENT, 1);
@@ -378,6 +381,35 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                           ONCELOG_EVENT_REMOTE_FAILED, ONCELOG_EVENT_REMOTE_DIVERGED});
   expect_consecutive(0, {ONCELOG_DATA_DIR_USABLE, ONCELOG_DATA_DIR_FULL, ONCELOG_DATA_DIR_FAILED});
   EXPECT_EQ(ONCELOG_METRICS_SUM_INTERNAL_TOPICS, 1);
+}
+
+TEST(CAbi, TheStructsAndFlagsOfRecordCallsKeepTheirLayout) {
+  using R = oncelog_read_options;
+  EXPECT_EQ((Numbers{offsetof(R, flags), offsetof(R, from), offsetof(R, end), offsetof(R, count),
+                     offsetof(R, last), sizeof(R)}),
+            (Numbers{8, 16, 24, 32, 40, 48}));
+  using A = oncelog_atomic_append;
+  EXPECT_EQ((Numbers{offsetof(A, log), offsetof(A, records), offsetof(A, record_count),
+                     offsetof(A, flags), offsetof(A, expected_offset), sizeof(A)}),
+            (Numbers{8, 16, 24, 32, 40, 48}));
+  using S = oncelog_atomic_result;
+  EXPECT_EQ((Numbers{offsetof(S, first_offset), offsetof(S, end_offset), sizeof(S)}),
+            (Numbers{0, 8, 16}));
+  EXPECT_EQ(
+      (Numbers{ONCELOG_SELECT_FROM, ONCELOG_SELECT_END, ONCELOG_SELECT_COUNT, ONCELOG_SELECT_LAST}),
+      (Numbers{1, 2, 4, 8}));
+  EXPECT_EQ(ONCELOG_APPEND_CHECK_OFFSET, 8);
+  EXPECT_EQ(ONCELOG_FETCH_END_OFFSET, 32);
+}
+
+TEST_F(CApi, AnInputFromAnOlderHeaderIsNotReadPastItsSize) {
+  const oncelog_append_options options{.struct_size = 32, .expected_offset = 7};
+  const oncelog_fetch_request request{.struct_size = 32, .end_offset = 7};
+
+  ONCELOG_EXPECT_OK(oncelog_log_append(log_, batch_of({"a"}), &options, nullptr));
+  ONCELOG_EXPECT_OK(oncelog_log_fetch(log_, &request, page_, nullptr));
+
+  EXPECT_EQ(page_values(), Values{"a"});
 }
 
 TEST_F(CApi, AnInputFromANewerHeaderWorksUnlessItSetsANewField) {

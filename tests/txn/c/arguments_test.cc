@@ -24,6 +24,16 @@ concept SizedStruct = requires(Argument argument) {
   argument->struct_size;
 };
 
+/// The size of a struct in the release that introduced it.
+template <class Struct>
+constexpr std::size_t kFirstBytes = sizeof(Struct);
+template <>
+constexpr std::size_t kFirstBytes<oncelog_watermarks> = 48;
+template <>
+constexpr std::size_t kFirstBytes<oncelog_append_options> = 32;
+template <>
+constexpr std::size_t kFirstBytes<oncelog_fetch_request> = 32;
+
 /// Calls `function` with argument number `kIndex` broken in each way that its type allows.
 /// Then continues with the next argument.
 template <std::size_t kIndex, class... Parameter, class Make>
@@ -43,8 +53,7 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
   }
   if constexpr (SizedStruct<Argument>) {
     std::remove_cvref_t<decltype(*Argument())> value{};
-    constexpr bool kHasGrown = std::is_same_v<Argument, oncelog_watermarks*>;
-    const std::size_t too_small = sizeof(value) - (kHasGrown ? 40 : 8);
+    const std::size_t too_small = kFirstBytes<decltype(value)> - 8;
     for (const std::size_t size : {std::size_t{0}, too_small, SIZE_MAX - 7}) {
       value.struct_size = size;
       expect_rejected(&value, "struct_size");
@@ -146,6 +155,18 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(log_append, log_, batch_of({"a"}), nullptr, nullptr);
   ONCELOG_BREAK_EACH(log_append_async, log_, batch_of({"a"}), nullptr, Completions::on_append,
                      nullptr);
+  ONCELOG_BREAK_EACH(log_append_records, log_, &record, 1U, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(log_append_records_async, log_, &record, 1U, nullptr, Completions::on_append,
+                     nullptr);
+  ONCELOG_BREAK_EACH(log_read, log_, nullptr, 0, stop, nullptr, nullptr);
+  ONCELOG_BREAK_EACH(read_only_log_read_with, view, nullptr, 0, stop, nullptr, nullptr);
+  auto atomic = sized<oncelog_atomic_append>({.log = log_, .records = &record, .record_count = 1});
+  ONCELOG_BREAK_EACH(coordinator_append_atomically, coordinator_, &atomic, 1U, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_append_atomically_async, coordinator_, &atomic, 1U, ignore,
+                     nullptr);
+  ONCELOG_BREAK_EACH(config_set_user_data, config(), memory.data(), memory.size());
+  ONCELOG_BREAK_EACH(log_user_data, log_, &out.buffer);
+  ONCELOG_BREAK_EACH(read_only_log_user_data, view, &out.buffer);
   ONCELOG_BREAK_EACH(log_flush, log_);
   ONCELOG_BREAK_EACH(log_watermarks, log_, &watermarks);
   ONCELOG_BREAK_EACH(log_configure, log_, config());

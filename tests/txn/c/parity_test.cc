@@ -53,7 +53,7 @@ std::vector<Omission> omissions() {
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},
       {{"apply_repair"}, "oncelog_repair plans again under the lock, so no plan is kept"},
       {{"decode_control_type", "read_records", "validate", "apply_config", "delete_remote_log",
-        "Backend::close", "Log::set_options"},
+        "Backend::close", "Log::set_options", "Log::append_record"},
        "variants or steps of functions that C has"},
   };
 }
