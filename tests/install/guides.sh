@@ -72,7 +72,7 @@ guide_rust() {
   target/debug/billing | diff - <(echo 'invoice for order 1')
   expect_self_contained target/debug/billing
   cp -r "$bindings/rust/tests" .
-  timeout 1200 cargo test --test api --test asynchronous --test broker
+  timeout 1200 cargo test --test api --test asynchronous --test broker --test records
   cp "$here/flushes/flushes.rs" tests
   with_slow_flushes cargo test --test flushes -- --test-threads 1
   cargo test --doc -p oncelog

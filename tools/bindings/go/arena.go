@@ -55,3 +55,24 @@ func first[T any](items []T) *T {
 	}
 	return &items[0]
 }
+
+// optional returns a C field that counts only with its flag, which it sets unless value is nil.
+func optional[T int | int64, F ~uint32 | ~uint64](value *T, flags *F, flag F) C.int64_t {
+	if value == nil {
+		return 0
+	}
+	*flags |= flag
+	return C.int64_t(*value)
+}
+
+// copyBuffer returns the content of the buffer that get makes from h.
+func copyBuffer[P any](h *handle[P], get func(P, **C.oncelog_buffer) *C.oncelog_error) ([]byte, error) {
+	var buffer *C.oncelog_buffer
+	if err := h.use(func(raw P) error { return check(get(raw, &buffer)) }); err != nil {
+		return nil, err
+	}
+	defer C.oncelog_buffer_free(buffer)
+	var content C.oncelog_bytes
+	err := check(C.oncelog_buffer_bytes(buffer, &content))
+	return copyBytes(content), err
+}

@@ -122,6 +122,15 @@ func (b *FetchBuffer) Close() error {
 
 // FetchBatches reads batches as they are stored, and verifies their CRCs. It does not wait for new ones.
 func (l *Log) FetchBatches(request BatchRequest, buffer *FetchBuffer) (BatchPage, error) {
+	return l.fetchBatches(request, nil, buffer)
+}
+
+// FetchBatchesUntil is FetchBatches, but ends before the first batch that starts at or after endOffset.
+func (l *Log) FetchBatchesUntil(request BatchRequest, endOffset int64, buffer *FetchBuffer) (BatchPage, error) {
+	return l.fetchBatches(request, &endOffset, buffer)
+}
+
+func (l *Log) fetchBatches(request BatchRequest, endOffset *int64, buffer *FetchBuffer) (BatchPage, error) {
 	buffer.mutex.Lock()
 	defer buffer.mutex.Unlock()
 	if buffer.raw == nil {
@@ -131,17 +140,12 @@ func (l *Log) FetchBatches(request BatchRequest, buffer *FetchBuffer) (BatchPage
 		}
 		buffer.raw = raw
 	}
-	wanted := C.oncelog_fetch_request{
-		struct_size: C.sizeof_oncelog_fetch_request,
-		offset:      C.int64_t(request.Offset),
-		bytes_max:   C.int64_t(request.BytesMax),
-		isolation:   request.Isolation.raw(),
-	}
+	wanted := FetchRequest{request.Offset, request.BytesMax, request.Isolation}.raw(endOffset)
 	if request.BytesMax == 0 {
 		wanted.bytes_max = 1 // in C, 0 selects the default
 	}
 	if request.StrictSize {
-		wanted.flags = C.ONCELOG_FETCH_STRICT_SIZE
+		wanted.flags |= C.ONCELOG_FETCH_STRICT_SIZE
 	}
 	result := C.oncelog_fetch_result{struct_size: C.sizeof_oncelog_fetch_result}
 	if err := l.handle.use(func(log *C.oncelog_log) error {

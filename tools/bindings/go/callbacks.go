@@ -3,7 +3,10 @@ package oncelog
 // #include <oncelog/c.h>
 import "C"
 
-import "runtime/cgo"
+import (
+	"runtime/cgo"
+	"unsafe"
+)
 
 // C calls these functions with an integer as the context. Go forbids converting an integer to a
 // pointer, so the C wrappers next to each caller do that.
@@ -26,6 +29,19 @@ func oncelogGoAppended(context C.uintptr_t, err *C.oncelog_error, result *C.once
 		outcome.Appended = appendedFrom(result)
 	}
 	finishAppend(cgo.Handle(context), outcome)
+}
+
+//export oncelogGoAtomic
+func oncelogGoAtomic(context C.uintptr_t, err *C.oncelog_error, results *C.oncelog_atomic_result) {
+	finishAtomic(cgo.Handle(context), results, copyError(err))
+}
+
+//export oncelogGoPage
+func oncelogGoPage(context C.uintptr_t, data unsafe.Pointer, size C.size_t) C.int32_t {
+	if cgo.Handle(context).Value().(*reader).deliver(data, size) {
+		return 1
+	}
+	return 0
 }
 
 //export oncelogGoDone

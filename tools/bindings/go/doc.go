@@ -1,8 +1,8 @@
 // Package oncelog is an embedded log with transactions, stored as Apache Kafka partition
 // directories.
 //
-// Open a [Backend], and use a [Producer] and a [Consumer]. To append and fetch on a [Log], a
-// [Store] is enough.
+// Open a [Backend], and use a [Producer] and a [Consumer]. For [Log.Append] and [Log.Read], a
+// [Store] is enough. An event store also uses [Log.AppendAt] and [Backend.AppendAtomically].
 // A broker serves Kafka's clients with the requests of a [Coordinator] and an [OffsetStore],
 // [Log.FetchBatches] and [Store.WaitAny].
 // [Settings] lists the settings, and [Code] the errors.

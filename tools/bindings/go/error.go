@@ -105,6 +105,11 @@ const (
 	ErrInvalidTopic Code = C.ONCELOG_ERR_INVALID_TOPIC
 	// The transaction of a Produce request cannot be verified now. Retry.
 	ErrNotEnoughReplicas Code = C.ONCELOG_ERR_NOT_ENOUGH_REPLICAS
+	// The log does not end at the expected offset. The error's offset is its end, and the error's path its
+	// [Log.Directory].
+	ErrOffsetConflict Code = C.ONCELOG_ERR_OFFSET_CONFLICT
+	// An atomic append is stored in all its logs or in none. Read to find out.
+	ErrOutcomeUnknown Code = C.ONCELOG_ERR_OUTCOME_UNKNOWN
 )
 
 var codeNames = map[Code]string{
@@ -153,6 +158,8 @@ var codeNames = map[Code]string{
 	ErrRemoteCorrupt:             "corrupt data in the bucket",
 	ErrInvalidTopic:              "invalid topic",
 	ErrNotEnoughReplicas:         "not enough replicas",
+	ErrOffsetConflict:            "offset conflict",
+	ErrOutcomeUnknown:            "outcome unknown",
 }
 
 // Error returns the code's name, as in "oncelog: disk full".
@@ -168,7 +175,7 @@ type Error struct {
 	Code     Code
 	Message  string        // one line with the cause and the values involved
 	Errno    syscall.Errno // of a failed system call, or 0
-	Offset   int64         // of the record, or -1; after a gap or data loss, where to resume
+	Offset   int64         // of the record, or -1; after a gap or data loss, where to resume; after a conflict, the end
 	Path     string        // the file, directory or partition concerned, or ""
 	Position int64         // in that file, or -1
 

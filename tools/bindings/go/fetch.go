@@ -45,6 +45,17 @@ type FetchRequest struct {
 	Isolation Isolation
 }
 
+func (r FetchRequest) raw(endOffset *int64) C.oncelog_fetch_request {
+	raw := C.oncelog_fetch_request{
+		struct_size: C.sizeof_oncelog_fetch_request,
+		offset:      C.int64_t(r.Offset),
+		bytes_max:   C.int64_t(r.BytesMax),
+		isolation:   r.Isolation.raw(),
+	}
+	raw.end_offset = optional(endOffset, &raw.flags, C.ONCELOG_FETCH_END_OFFSET)
+	return raw
+}
+
 // Page is the result of Fetch.
 type Page struct {
 	Records    []Record // the visible ones from the requested offset, without transaction markers
@@ -60,6 +71,21 @@ func (l *Log) Fetch(request FetchRequest) (page Page, err error) {
 
 // FetchContext is Fetch with a context.
 func (l *Log) FetchContext(ctx context.Context, request FetchRequest) (Page, error) {
+	return l.fetchPage(ctx, request.raw(nil))
+}
+
+// FetchUntil is Fetch, but ends before the first batch that starts at or after endOffset. The last batch
+// may still have later records, which [Log.Read] would omit.
+func (l *Log) FetchUntil(request FetchRequest, endOffset int64) (Page, error) {
+	return l.FetchUntilContext(blocking, request, endOffset)
+}
+
+// FetchUntilContext is FetchUntil with a context.
+func (l *Log) FetchUntilContext(ctx context.Context, request FetchRequest, endOffset int64) (Page, error) {
+	return l.fetchPage(ctx, request.raw(&endOffset))
+}
+
+func (l *Log) fetchPage(ctx context.Context, wanted C.oncelog_fetch_request) (Page, error) {
 	return get(ctx, l.handle, readers, func(log *C.oncelog_log) (Page, error) {
 		buffer, found := fetchBuffers.Get().(*handle[*C.oncelog_page])
 		if !found {
@@ -70,17 +96,11 @@ func (l *Log) FetchContext(ctx context.Context, request FetchRequest) (Page, err
 			buffer = own(raw, func(raw *C.oncelog_page) { C.oncelog_page_free(raw) }, nil)
 		}
 		defer fetchBuffers.Put(buffer) // also keeps it alive
-		return fetch(log, request, buffer.raw)
+		return fetch(log, wanted, buffer.raw)
 	})
 }
 
-func fetch(log *C.oncelog_log, request FetchRequest, buffer *C.oncelog_page) (Page, error) {
-	wanted := C.oncelog_fetch_request{
-		struct_size: C.sizeof_oncelog_fetch_request,
-		offset:      C.int64_t(request.Offset),
-		bytes_max:   C.int64_t(request.BytesMax),
-		isolation:   request.Isolation.raw(),
-	}
+func fetch(log *C.oncelog_log, wanted C.oncelog_fetch_request, buffer *C.oncelog_page) (Page, error) {
 	result := C.oncelog_fetch_result{struct_size: C.sizeof_oncelog_fetch_result}
 	if err := check(C.oncelog_log_fetch(log, &wanted, buffer, &result)); err != nil {
 		return Page{}, err

@@ -8,8 +8,9 @@ void oncelogGoAppended(uintptr_t, oncelog_error*, oncelog_append_result*);
 static void on_append(void* context, const oncelog_error* error, const oncelog_append_result* result) {
   oncelogGoAppended((uintptr_t)context, (oncelog_error*)error, (oncelog_append_result*)result);
 }
-static oncelog_error* append_async(oncelog_log* log, oncelog_buffer* batch, uintptr_t context) {
-  const oncelog_append_options options = {sizeof options, ONCELOG_APPEND_VALIDATE_IN_BACKGROUND};
+static oncelog_error* append_async(oncelog_log* log, oncelog_buffer* batch, oncelog_append_options options,
+                                   uintptr_t context) {
+  options.flags |= ONCELOG_APPEND_VALIDATE_IN_BACKGROUND;
   return oncelog_log_append_async(log, batch, &options, on_append, (void*)context);
 }
 */
@@ -20,6 +21,7 @@ import (
 	"errors"
 	"runtime"
 	"runtime/cgo"
+	"slices"
 	"unsafe"
 )
 
@@ -40,16 +42,33 @@ func appendedFrom(raw *C.oncelog_append_result) Appended {
 	return Appended{int64(raw.first_offset), int64(raw.last_offset), raw.duplicate != 0, raw.durable != 0}
 }
 
-// Append appends a batch and waits until it has the log's durability. It occupies an operating
-// system thread meanwhile, so use AppendContext for thousands of concurrent appends.
-func (l *Log) Append(batch Appendable) (Appended, error) {
+func appendOptions(expectedOffset *int64) C.oncelog_append_options {
+	options := C.oncelog_append_options{struct_size: C.sizeof_oncelog_append_options}
+	options.expected_offset = optional(expectedOffset, &options.flags, C.ONCELOG_APPEND_CHECK_OFFSET)
+	return options
+}
+
+// Append appends a [Record], [Records] or a batch, and waits until it has the log's durability. It
+// occupies an operating system thread meanwhile, so use AppendContext for thousands of concurrent appends.
+func (l *Log) Append(batch Appendable) (Appended, error) { return l.append(batch, appendOptions(nil)) }
+
+// AppendAt appends only if the log ends at expectedOffset, which the first record then gets. The end
+// counts transaction markers, aborted records and unacknowledged appends, so it is not a count of events.
+// A duplicate succeeds whatever the end is.
+//
+// A mismatch fails with [ErrOffsetConflict], and an undecided transaction in the log with [ErrBusy].
+func (l *Log) AppendAt(expectedOffset int64, batch Appendable) (Appended, error) {
+	return l.append(batch, appendOptions(&expectedOffset))
+}
+
+func (l *Log) append(batch Appendable, options C.oncelog_append_options) (Appended, error) {
 	result := C.oncelog_append_result{struct_size: C.sizeof_oncelog_append_result}
 	err := l.handle.use(func(log *C.oncelog_log) error {
 		var buffer *C.oncelog_buffer
 		if err := batch.encode(&buffer); err != nil {
 			return err
 		}
-		return check(C.oncelog_log_append(log, buffer, nil, &result))
+		return check(C.oncelog_log_append(log, buffer, &options, &result))
 	})
 	return appendedFrom(&result), err
 }
@@ -57,11 +76,20 @@ func (l *Log) Append(batch Appendable) (Appended, error) {
 // AppendContext is Append with a context. It occupies no thread, unless it has to wait for room in
 // the queue. The batch may still be stored after ctx has ended.
 func (l *Log) AppendContext(ctx context.Context, batch Appendable) (Appended, error) {
+	return l.appendContext(ctx, batch, appendOptions(nil))
+}
+
+// AppendAtContext is [Log.AppendAt] with a context, as in AppendContext.
+func (l *Log) AppendAtContext(ctx context.Context, expectedOffset int64, batch Appendable) (Appended, error) {
+	return l.appendContext(ctx, batch, appendOptions(&expectedOffset))
+}
+
+func (l *Log) appendContext(ctx context.Context, batch Appendable, options C.oncelog_append_options) (Appended, error) {
 	if err := ctx.Err(); err != nil {
 		return Appended{}, err
 	}
 	select {
-	case outcome := <-l.AppendAsync(batch):
+	case outcome := <-l.appendAsync(batch, options):
 		if _, isConsumed := batch.(*ReceivedBatch); isConsumed || !errors.Is(outcome.Err, ErrBusy) {
 			return outcome.Appended, outcome.Err
 		}
@@ -70,7 +98,7 @@ func (l *Log) AppendContext(ctx context.Context, batch Appendable) (Appended, er
 	}
 	// Only the blocking form waits for room.
 	batch = batch.clone()
-	return get(ctx, l.handle, writers, func(*C.oncelog_log) (Appended, error) { return l.Append(batch) })
+	return get(ctx, l.handle, writers, func(*C.oncelog_log) (Appended, error) { return l.append(batch, options) })
 }
 
 // AppendOutcome is the result of AppendAsync.
@@ -92,6 +120,16 @@ func finishAppend(context cgo.Handle, outcome AppendOutcome) {
 // AppendAsync starts an append and returns a buffered channel that receives one outcome. Appends
 // are stored in call order. A full queue fails with ErrBusy.
 func (l *Log) AppendAsync(batch Appendable) <-chan AppendOutcome {
+	return l.appendAsync(batch, appendOptions(nil))
+}
+
+// AppendAtAsync starts [Log.AppendAt] as AppendAsync does. Only a log's sole writer may pipeline such
+// appends: if the first fails, another writer's records can make the second match.
+func (l *Log) AppendAtAsync(expectedOffset int64, batch Appendable) <-chan AppendOutcome {
+	return l.appendAsync(batch, appendOptions(&expectedOffset))
+}
+
+func (l *Log) appendAsync(batch Appendable, options C.oncelog_append_options) <-chan AppendOutcome {
 	done := make(chan AppendOutcome, 1)
 	context := cgo.NewHandle(pendingAppend{done, l})
 	err := l.handle.use(func(log *C.oncelog_log) error {
@@ -99,7 +137,7 @@ func (l *Log) AppendAsync(batch Appendable) <-chan AppendOutcome {
 		if err := batch.encode(&buffer); err != nil {
 			return err
 		}
-		return check(C.append_async(log, buffer, C.uintptr_t(context)))
+		return check(C.append_async(log, buffer, options, C.uintptr_t(context)))
 	})
 	if err != nil {
 		finishAppend(context, AppendOutcome{Err: err})
@@ -147,6 +185,37 @@ func (l *Log) ConfigureContext(ctx context.Context, settings Settings) error {
 		return nil, check(C.oncelog_log_configure(log, config))
 	})
 	return err
+}
+
+// SetUserData durably replaces the setting user.data: up to 4,096 bytes of any value, which are stored
+// with the log and not interpreted.
+func (l *Log) SetUserData(data []byte) error { return l.SetUserDataContext(blocking, data) }
+
+// SetUserDataContext is SetUserData with a context.
+func (l *Log) SetUserDataContext(ctx context.Context, data []byte) error {
+	data = slices.Clone(data)
+	_, err := getWithSettings(ctx, l.handle, nil, func(log *C.oncelog_log, config *C.oncelog_config) (any, error) {
+		if err := check(C.oncelog_config_set_user_data(config, unsafe.Pointer(first(data)), C.size_t(len(data)))); err != nil {
+			return nil, err
+		}
+		return nil, check(C.oncelog_log_configure(log, config))
+	})
+	return err
+}
+
+// UserData returns the bytes of SetUserData.
+func (l *Log) UserData() ([]byte, error) {
+	return copyBuffer(l.handle, func(log *C.oncelog_log, data **C.oncelog_buffer) *C.oncelog_error {
+		return C.oncelog_log_user_data(log, data)
+	})
+}
+
+// Directory returns the log's directory, as an [Error] names it.
+func (l *Log) Directory() (string, error) {
+	path, err := copyBuffer(l.handle, func(log *C.oncelog_log, path **C.oncelog_buffer) *C.oncelog_error {
+		return C.oncelog_log_directory(log, path)
+	})
+	return string(path), err
 }
 
 // DeleteRecords durably deletes the records below offset, or below the high watermark if it is -1.

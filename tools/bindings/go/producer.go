@@ -135,7 +135,7 @@ func (p *Producer) SendToContext(ctx context.Context, topic string, record Recor
 		return err
 	}
 	if ctx.Done() != nil {
-		record = record.clone()
+		record = record.deepCopy()
 	}
 	return p.do(ctx, func(raw *C.oncelog_producer) error {
 		return record.use(func(record *C.oncelog_record) error {
@@ -156,7 +156,7 @@ func (p *Producer) SendAndWaitContext(ctx context.Context, log *Log, record Reco
 
 func (p *Producer) send(ctx context.Context, log *Log, record Record, waits bool) (int64, error) {
 	if ctx.Done() != nil {
-		record = record.clone()
+		record = record.deepCopy()
 	}
 	return get(ctx, p.handle, writers, func(raw *C.oncelog_producer) (int64, error) {
 		var offset C.int64_t

@@ -61,21 +61,32 @@ func (s *scratch) release(size int) {
 	}
 }
 
-// use copies the record into one C allocation, because cgo forbids unpinned Go pointers inside a
-// struct, and a runtime.Pinner costs more than copying a few kilobytes.
 func (r *Record) use(call func(*C.oncelog_record) error) error {
-	structBytes := C.sizeof_oncelog_record + len(r.Headers)*C.sizeof_oncelog_header
-	size := structBytes + len(r.Key) + len(r.Value) + 1 // an empty last field needs an address
-	for _, header := range r.Headers {
-		size += len(header.Key) + len(header.Value)
+	return useRecords(unsafe.Slice(r, 1), func(raw []C.oncelog_record) error { return call(&raw[0]) })
+}
+
+// useRecords copies the records into one C allocation, because cgo forbids unpinned Go pointers inside
+// a struct, and a runtime.Pinner costs more than copying a few kilobytes.
+func useRecords(records []Record, call func([]C.oncelog_record) error) error {
+	headerCount, fieldBytes := 0, 1 // an empty last field needs an address
+	for _, r := range records {
+		headerCount += len(r.Headers)
+		fieldBytes += len(r.Key) + len(r.Value)
+		for _, header := range r.Headers {
+			fieldBytes += len(header.Key) + len(header.Value)
+		}
 	}
+	recordBytes := len(records) * C.sizeof_oncelog_record
+	structBytes := recordBytes + headerCount*C.sizeof_oncelog_header
+	size := structBytes + fieldBytes
 	space := takeScratch(size)
 	if space == nil {
-		return newError(ErrNoMemory, "cannot allocate %d bytes for a record", size)
+		return newError(ErrNoMemory, "cannot allocate %d bytes for records", size)
 	}
 	defer space.release(size)
-	memory := space.memory
-	rest := unsafe.Slice((*byte)(memory), size)[structBytes:]
+	raw := unsafe.Slice((*C.oncelog_record)(space.memory), len(records))
+	headers := unsafe.Slice((*C.oncelog_header)(unsafe.Add(space.memory, recordBytes)), headerCount)
+	rest := unsafe.Slice((*byte)(space.memory), size)[structBytes:]
 	put := func(field []byte) (stored C.oncelog_bytes) {
 		if field != nil {
 			stored = C.oncelog_bytes{data: unsafe.Pointer(&rest[0]), size: C.size_t(len(field))}
@@ -83,24 +94,25 @@ func (r *Record) use(call func(*C.oncelog_record) error) error {
 		}
 		return stored
 	}
-	raw := (*C.oncelog_record)(memory)
-	*raw = C.oncelog_record{
-		struct_size:  C.sizeof_oncelog_record,
-		timestamp_ms: C.int64_t(r.TimestampMs),
-		key:          put(r.Key),
-		value:        put(r.Value),
-		headers:      (*C.oncelog_header)(unsafe.Add(memory, C.sizeof_oncelog_record)),
-		header_count: C.size_t(len(r.Headers)),
-	}
-	headers := unsafe.Slice(raw.headers, len(r.Headers))
-	for i, header := range r.Headers {
-		headers[i] = C.oncelog_header{key: put([]byte(header.Key)), value: put(header.Value)}
+	for i, r := range records {
+		raw[i] = C.oncelog_record{
+			struct_size:  C.sizeof_oncelog_record,
+			timestamp_ms: C.int64_t(r.TimestampMs),
+			key:          put(r.Key),
+			value:        put(r.Value),
+			headers:      first(headers),
+			header_count: C.size_t(len(r.Headers)),
+		}
+		for j, header := range r.Headers {
+			headers[j] = C.oncelog_header{key: put([]byte(header.Key)), value: put(header.Value)}
+		}
+		headers = headers[len(r.Headers):]
 	}
 	return call(raw)
 }
 
-// clone is for a call that can outlive its arguments.
-func (r Record) clone() Record {
+// deepCopy is for a call that can outlive its arguments.
+func (r Record) deepCopy() Record {
 	r.Key, r.Value, r.Headers = slices.Clone(r.Key), slices.Clone(r.Value), slices.Clone(r.Headers)
 	for i := range r.Headers {
 		r.Headers[i].Value = slices.Clone(r.Headers[i].Value)
@@ -177,7 +189,18 @@ func (b TransactionalBatch) encode(buffer **C.oncelog_buffer) error {
 	return b.plain().encodeAs(C.ONCELOG_BATCH_TRANSACTIONAL, buffer)
 }
 
-// Appendable is a [Batch], a [TransactionalBatch], an [EncodedBatch] or a [ReceivedBatch].
+// Records is a [Batch] without compression or a sequence.
+type Records []Record
+
+func (r Records) clone() Appendable { return Batch{Records: r}.clone() }
+
+func (r Records) encode(buffer **C.oncelog_buffer) error { return Batch{Records: r}.encode(buffer) }
+
+func (r Record) clone() Appendable { return r.deepCopy() }
+
+func (r Record) encode(buffer **C.oncelog_buffer) error { return Records{r}.encode(buffer) }
+
+// Appendable is a [Record], [Records], a [Batch], a [TransactionalBatch], an [EncodedBatch] or a [ReceivedBatch].
 type Appendable interface {
 	encode(buffer **C.oncelog_buffer) error
 	clone() Appendable
@@ -186,7 +209,7 @@ type Appendable interface {
 func (b Batch) clone() Appendable {
 	b.Records = slices.Clone(b.Records)
 	for i, record := range b.Records {
-		b.Records[i] = record.clone()
+		b.Records[i] = record.deepCopy()
 	}
 	if b.Sequence != nil {
 		sequence := *b.Sequence

@@ -74,6 +74,7 @@ import (
 //   - local.retention.bytes (default -2): the same by size; -2 is retention.bytes
 //   - remote.log.copy.disable (default false): stop uploads, and ignore the local limits
 //   - remote.log.delete.on.disable (default false): allow turning tiered storage off, which deletes remote records
+//   - user.data: up to 4,096 bytes of your own; [Log.SetUserData] takes any bytes
 //
 // # Producer settings
 //

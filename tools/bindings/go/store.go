@@ -209,17 +209,10 @@ func (s *Store) DeleteLogContext(ctx context.Context, topic string, partition in
 
 // Metrics returns the metrics in the Prometheus text format.
 func (s *Store) Metrics() (string, error) {
-	var buffer *C.oncelog_buffer
-	err := s.handle.use(func(store *C.oncelog_store) error {
-		return check(C.oncelog_store_metrics(store, &buffer))
+	text, err := copyBuffer(s.handle, func(store *C.oncelog_store, text **C.oncelog_buffer) *C.oncelog_error {
+		return C.oncelog_store_metrics(store, text)
 	})
-	if err != nil {
-		return "", err
-	}
-	defer C.oncelog_buffer_free(buffer)
-	var text C.oncelog_bytes
-	err = check(C.oncelog_buffer_bytes(buffer, &text))
-	return string(copyBytes(text)), err
+	return string(text), err
 }
 
 // Raw lends the oncelog_store* to call, for C functions that this package does not wrap. Close

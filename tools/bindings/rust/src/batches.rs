@@ -18,6 +18,18 @@ pub struct BatchRequest {
     pub isolation: Isolation,
 }
 
+impl BatchRequest {
+    fn to_raw(self) -> ffi::FetchRequest {
+        ffi::FetchRequest {
+            offset: self.offset,
+            bytes_max: self.bytes_max.max(1).into(), // in C, 0 selects the default
+            isolation: self.isolation as i32,
+            flags: if self.strict_size { ffi::FETCH_STRICT_SIZE } else { 0 },
+            ..Default::default()
+        }
+    }
+}
+
 /// Consumers skip the producer's batches from `first_offset` to its abort marker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[allow(missing_docs)]
@@ -61,13 +73,42 @@ impl Log {
         request: BatchRequest,
         buffer: &'a mut FetchBuffer,
     ) -> Result<BatchPage<'a>> {
-        unsafe { self.fetch_batches_into(request, buffer.0.lease()) }
+        unsafe { self.fetch_batches_into(request.to_raw(), buffer.0.lease()) }
     }
 
     /// The asynchronous form of [`fetch_batches`](Self::fetch_batches).
     pub async fn fetch_batches_async<'a>(
         &self,
         request: BatchRequest,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<BatchPage<'a>> {
+        self.fetch_batches_on_worker(request.to_raw(), buffer).await
+    }
+
+    /// As [`fetch_batches`](Self::fetch_batches), but ends before the first batch that starts at or
+    /// after `end_offset`. The last batch may still have later records.
+    pub fn fetch_batches_until<'a>(
+        &self,
+        request: BatchRequest,
+        end_offset: i64,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<BatchPage<'a>> {
+        unsafe { self.fetch_batches_into(request.to_raw().until(end_offset), buffer.0.lease()) }
+    }
+
+    /// The asynchronous form of [`fetch_batches_until`](Self::fetch_batches_until).
+    pub async fn fetch_batches_until_async<'a>(
+        &self,
+        request: BatchRequest,
+        end_offset: i64,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<BatchPage<'a>> {
+        self.fetch_batches_on_worker(request.to_raw().until(end_offset), buffer).await
+    }
+
+    async fn fetch_batches_on_worker<'a>(
+        &self,
+        request: ffi::FetchRequest,
         buffer: &'a mut FetchBuffer,
     ) -> Result<BatchPage<'a>> {
         let (page, log) = (buffer.0.lease_async().await, self.clone());
@@ -80,16 +121,9 @@ impl Log {
     /// The batches are used only until the page is fetched into again or freed.
     unsafe fn fetch_batches_into<'a>(
         &self,
-        request: BatchRequest,
+        request: ffi::FetchRequest,
         page: Lease<ffi::Page>,
     ) -> Result<BatchPage<'a>> {
-        let request = ffi::FetchRequest {
-            offset: request.offset,
-            bytes_max: request.bytes_max.max(1).into(), // in C, 0 selects the default
-            isolation: request.isolation as i32,
-            flags: if request.strict_size { ffi::FETCH_STRICT_SIZE } else { 0 },
-            ..Default::default()
-        };
         let (page, mut result) = (page.get(), ffi::FetchResult::default());
         unsafe { check(ffi::oncelog_log_fetch(self.handle.get(), &request, page, &mut result)) }?;
         let batch = |index| unsafe {

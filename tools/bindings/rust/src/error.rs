@@ -124,6 +124,11 @@ error_kinds! {
     InvalidTopic = 42,
     /// The transaction of a Produce request cannot be verified now. Retry.
     NotEnoughReplicas = 43,
+    /// The log does not end at the expected offset. The error's offset is its end, and the error's
+    /// path its [`directory`](crate::Log::directory).
+    OffsetConflict = 44,
+    /// An atomic append is stored in all its logs or in none. Read to find out.
+    OutcomeUnknown = 45,
 }
 
 /// A failed call. It displays as one line with the cause and the values involved.
@@ -134,6 +139,7 @@ pub struct Error {
     /// The errno of a failed system call.
     pub errno: Option<i32>,
     /// The record offset. After a gap or a consumer's data loss, the offset at which to resume.
+    /// After a conflict, the end of the log.
     pub offset: Option<i64>,
     /// The file, directory or partition concerned.
     pub path: Option<String>,

@@ -28,6 +28,23 @@ pub struct FetchRequest {
     pub isolation: Isolation,
 }
 
+impl FetchRequest {
+    fn to_raw(self) -> ffi::FetchRequest {
+        ffi::FetchRequest {
+            offset: self.offset,
+            bytes_max: self.bytes_max.into(),
+            isolation: self.isolation as i32,
+            ..Default::default()
+        }
+    }
+}
+
+impl ffi::FetchRequest {
+    pub fn until(self, end_offset: i64) -> Self {
+        Self { flags: self.flags | ffi::FETCH_END_OFFSET, end_offset, ..self }
+    }
+}
+
 /// Memory that fetches reuse.
 #[derive(Debug)]
 pub struct FetchBuffer(pub(crate) Exclusive<ffi::Page>);
@@ -66,13 +83,43 @@ impl Log {
         request: FetchRequest,
         buffer: &'a mut FetchBuffer,
     ) -> Result<Page<'a>> {
-        unsafe { self.fetch_into(request, buffer.0.lease()) }
+        unsafe { self.fetch_into(request.to_raw(), buffer.0.lease()) }
     }
 
     /// The asynchronous form of [`fetch`](Self::fetch).
     pub async fn fetch_async<'a>(
         &self,
         request: FetchRequest,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<Page<'a>> {
+        self.fetch_on_worker(request.to_raw(), buffer).await
+    }
+
+    /// As [`fetch`](Self::fetch), but ends before the first batch that starts at or
+    /// after `end_offset`. The last batch may still have later records, which [`read`](Self::read)
+    /// would omit.
+    pub fn fetch_until<'a>(
+        &self,
+        request: FetchRequest,
+        end_offset: i64,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<Page<'a>> {
+        unsafe { self.fetch_into(request.to_raw().until(end_offset), buffer.0.lease()) }
+    }
+
+    /// The asynchronous form of [`fetch_until`](Self::fetch_until).
+    pub async fn fetch_until_async<'a>(
+        &self,
+        request: FetchRequest,
+        end_offset: i64,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<Page<'a>> {
+        self.fetch_on_worker(request.to_raw().until(end_offset), buffer).await
+    }
+
+    async fn fetch_on_worker<'a>(
+        &self,
+        request: ffi::FetchRequest,
         buffer: &'a mut FetchBuffer,
     ) -> Result<Page<'a>> {
         let (page, log) = (buffer.0.lease_async().await, self.clone());
@@ -85,15 +132,9 @@ impl Log {
     /// The records are used only until the page is fetched into again or freed.
     unsafe fn fetch_into<'a>(
         &self,
-        request: FetchRequest,
+        request: ffi::FetchRequest,
         page: Lease<ffi::Page>,
     ) -> Result<Page<'a>> {
-        let request = ffi::FetchRequest {
-            offset: request.offset,
-            bytes_max: request.bytes_max.into(),
-            isolation: request.isolation as i32,
-            ..Default::default()
-        };
         let (page, mut result) = (page.get(), ffi::FetchResult::default());
         unsafe { check(ffi::oncelog_log_fetch(self.handle.get(), &request, page, &mut result)) }?;
         let mut records = Vec::new();

@@ -5,9 +5,15 @@ use std::{mem, ptr, slice};
 
 pub const APPEND_VALIDATE_IN_BACKGROUND: u32 = 4;
 pub const APPEND_DURABLE: u32 = 1;
+pub const APPEND_CHECK_OFFSET: u32 = 8;
 pub const BATCH_IDEMPOTENT: u32 = 1;
 pub const BATCH_TRANSACTIONAL: u32 = 2;
 pub const FETCH_STRICT_SIZE: u32 = 1;
+pub const FETCH_END_OFFSET: u32 = 32;
+pub const SELECT_FROM: u64 = 1;
+pub const SELECT_END: u64 = 2;
+pub const SELECT_COUNT: u64 = 4;
+pub const SELECT_LAST: u64 = 8;
 pub const ABORT: i32 = 1;
 pub const COMMIT: i32 = 2;
 pub const COMMIT_ALLOW_NEGATIVE: i64 = 1;
@@ -37,7 +43,7 @@ macro_rules! sized {
     )*};
 }
 sized!(AppendOptions AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
-sized!(BackendOptions PartitionBatch Topic);
+sized!(AtomicAppend BackendOptions PartitionBatch ReadOptions Topic);
 sized!(Batch GroupOffset Identity OffsetCommit ProduceOptions WaitPosition WaitRequest);
 
 #[repr(C)]
@@ -127,6 +133,34 @@ pub struct AppendOptions {
     pub leader_epoch: i32,
     pub transaction_version: i32,
     pub guard: i64,
+    pub expected_offset: i64,
+}
+
+#[repr(C)]
+pub struct AtomicAppend {
+    pub struct_size: usize,
+    pub log: *mut Log,
+    pub records: *const Record,
+    pub record_count: usize,
+    pub flags: u64,
+    pub expected_offset: i64,
+}
+
+#[repr(C)]
+#[derive(Clone, Default)]
+pub struct AtomicResult {
+    pub first_offset: i64,
+    pub end_offset: i64,
+}
+
+#[repr(C)]
+pub struct ReadOptions {
+    pub struct_size: usize,
+    pub flags: u64,
+    pub from: i64,
+    pub end: i64,
+    pub count: i64,
+    pub last: i64,
 }
 
 #[repr(C)]
@@ -178,6 +212,7 @@ pub struct FetchRequest {
     pub bytes_max: i64,
     pub isolation: i32,
     pub flags: u32,
+    pub end_offset: i64,
 }
 
 #[repr(C)]
@@ -259,7 +294,9 @@ type EntryVisitor = unsafe extern "C" fn(*mut c_void, Bytes, Bytes) -> i32;
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type OffsetVisitor = unsafe extern "C" fn(*mut c_void, *const GroupOffset);
 type ProduceVisitor = unsafe extern "C" fn(*mut c_void, usize, *const Error, *const AppendResult);
+type RecordVisitor = unsafe extern "C" fn(*mut c_void, *const Record) -> i32;
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
+type AtomicCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AtomicResult);
 type IdentityCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const Identity);
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
 type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
@@ -308,6 +345,11 @@ unsafe extern "C" {
         config: *mut Config,
         name: *const c_char,
         value: *const c_char,
+    ) -> *mut Error;
+    pub fn oncelog_config_set_user_data(
+        config: *mut Config,
+        data: *const c_void,
+        size: usize,
     ) -> *mut Error;
     pub fn oncelog_consumer_commit(consumer: *mut Consumer) -> *mut Error;
     pub fn oncelog_consumer_commit_async(
@@ -405,6 +447,19 @@ unsafe extern "C" {
         names: *const Partition,
         count: usize,
         done: StatusCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_append_atomically(
+        coordinator: *mut Coordinator,
+        appends: *const AtomicAppend,
+        count: usize,
+        results: *mut AtomicResult,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_append_atomically_async(
+        coordinator: *mut Coordinator,
+        appends: *const AtomicAppend,
+        count: usize,
+        done: AtomicCallback,
         context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_coordinator_close(coordinator: *mut Coordinator) -> *mut Error;
@@ -513,6 +568,21 @@ unsafe extern "C" {
         done: AppendCallback,
         context: *mut c_void,
     ) -> *mut Error;
+    pub fn oncelog_log_append_records(
+        log: *mut Log,
+        records: *const Record,
+        count: usize,
+        options: *const AppendOptions,
+        result: *mut AppendResult,
+    ) -> *mut Error;
+    pub fn oncelog_log_append_records_async(
+        log: *mut Log,
+        records: *const Record,
+        count: usize,
+        options: *const AppendOptions,
+        done: AppendCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
     pub fn oncelog_log_cancel_wait(log: *mut Log, id: u64) -> *mut Error;
     pub fn oncelog_log_close(log: *mut Log) -> *mut Error;
     pub fn oncelog_log_configure(log: *mut Log, config: *const Config) -> *mut Error;
@@ -521,6 +591,7 @@ unsafe extern "C" {
         offset: i64,
         log_start: *mut i64,
     ) -> *mut Error;
+    pub fn oncelog_log_directory(log: *mut Log, path: *mut *mut Buffer) -> *mut Error;
     pub fn oncelog_log_fetch(
         log: *mut Log,
         request: *const FetchRequest,
@@ -541,6 +612,14 @@ unsafe extern "C" {
         offset: *mut i64,
         found_ms: *mut i64,
     ) -> *mut Error;
+    pub fn oncelog_log_read(
+        log: *mut Log,
+        options: *const ReadOptions,
+        isolation: i32,
+        visit: RecordVisitor,
+        context: *mut c_void,
+        next_offset: *mut i64,
+    ) -> *mut Error;
     pub fn oncelog_log_timed_wait(
         log: *mut Log,
         offset: i64,
@@ -558,6 +637,7 @@ unsafe extern "C" {
         id: *mut u64,
     ) -> *mut Error;
     pub fn oncelog_log_truncate(log: *mut Log, offset: i64) -> *mut Error;
+    pub fn oncelog_log_user_data(log: *mut Log, data: *mut *mut Buffer) -> *mut Error;
     pub fn oncelog_log_watermarks(log: *mut Log, watermarks: *mut Watermarks) -> *mut Error;
     pub fn oncelog_offsets_commit_many(
         offsets: *mut Offsets,

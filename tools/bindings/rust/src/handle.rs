@@ -84,6 +84,21 @@ pub(crate) unsafe fn owned_string(text: *const c_char) -> String {
     unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned()
 }
 
+/// Copies the buffer that a C function returns.
+///
+/// # Safety
+/// `open` returns an owned error, or stores an owned buffer.
+pub(crate) unsafe fn owned_bytes(
+    open: impl FnOnce(*mut *mut ffi::Buffer) -> *mut ffi::Error,
+) -> Result<Vec<u8>> {
+    let mut bytes = ffi::Bytes::from(None);
+    unsafe {
+        let buffer = Handle::open(ffi::oncelog_buffer_free, open)?;
+        check(ffi::oncelog_buffer_bytes(buffer.get(), &mut bytes))?;
+        Ok(bytes.borrow().unwrap_or_default().to_vec())
+    }
+}
+
 pub(crate) fn config(settings: Settings) -> Result<Handle<ffi::Config>> {
     let config =
         unsafe { Handle::open(ffi::oncelog_config_free, |out| ffi::oncelog_config_new(out)) }?;

@@ -1,7 +1,8 @@
 //! An embedded log with transactions, stored as Apache Kafka partition directories.
 //!
-//! Open a [`Backend`], and use a [`Producer`] and a [`Consumer`]. To append and fetch batches, a
-//! [`Store`] and its [`Log`]s are enough.
+//! Open a [`Backend`], and use a [`Producer`] and a [`Consumer`]. For [`Log::append_record`] and
+//! [`Log::read`], a [`Store`] and its [`Log`]s are enough. An event store also uses
+//! [`Log::append_records_at`] and [`Backend::append_atomically`].
 //! A broker serves Kafka's clients with the requests of a [`Coordinator`] and an [`OffsetStore`],
 //! [`Log::fetch_batches`] and [`Store::wait_any`].
 //! [`Settings`] lists the settings, and [`ErrorKind`] the errors.
@@ -20,6 +21,7 @@
 #![deny(missing_docs, unsafe_op_in_unsafe_fn)]
 
 mod append;
+mod atomic;
 mod backend;
 mod backup;
 mod batches;
@@ -36,6 +38,7 @@ mod offsets;
 mod pending;
 mod produce_request;
 mod producer;
+mod read;
 mod record;
 mod store;
 mod table;
@@ -43,6 +46,7 @@ mod transactions;
 mod workers;
 
 pub use append::{Appended, PendingAppend};
+pub use atomic::{AtomicAppend, AtomicAppended};
 pub use backend::{Backend, BackendOptions, Topic};
 pub use batches::{AbortedTransaction, BatchPage, BatchRequest, TimestampOffset};
 pub use consumer::{ConsumedRecord, Consumer, ConsumerWaker, OffsetStore, Position};
@@ -51,6 +55,7 @@ pub use fetch::{FetchBuffer, FetchRequest, Isolation, Page};
 pub use log::{Log, Watermarks};
 pub use offsets::GroupOffset;
 pub use producer::{Coordinator, PreparedToken, Producer};
+pub use read::ReadOptions;
 pub use record::{Batch, BatchOptions, Codec, Header, Record, Sequence};
 pub use store::Store;
 pub use table::Table;

@@ -1,6 +1,6 @@
 //! Changing a log.
 
-use crate::handle::{Handle, config};
+use crate::handle::{Handle, config, owned_bytes};
 use crate::pending::{Pending, on_status};
 use crate::{Result, Settings, error::check, ffi, store::OpenStore};
 use std::{ffi::c_void, ptr, sync::Arc};
@@ -65,6 +65,32 @@ impl Log {
     pub fn configure(&self, settings: Settings) -> Result<()> {
         let config = config(settings)?;
         unsafe { check(ffi::oncelog_log_configure(self.handle.get(), config.get())) }
+    }
+
+    /// Durably replaces the setting `user.data`: up to 4,096 bytes of any value, which are stored
+    /// with the log and not interpreted.
+    pub fn set_user_data(&self, data: impl AsRef<[u8]>) -> Result<()> {
+        let (config, data) = (config(&[])?, data.as_ref());
+        unsafe {
+            check(ffi::oncelog_config_set_user_data(
+                config.get(),
+                data.as_ptr().cast(),
+                data.len(),
+            ))?;
+            check(ffi::oncelog_log_configure(self.handle.get(), config.get()))
+        }
+    }
+
+    /// The bytes of [`set_user_data`](Self::set_user_data). It does not block.
+    pub fn user_data(&self) -> Result<Vec<u8>> {
+        unsafe { owned_bytes(|out| ffi::oncelog_log_user_data(self.handle.get(), out)) }
+    }
+
+    /// The log's directory, as an [`Error`](crate::Error) names it.
+    pub fn directory(&self) -> Result<String> {
+        let path =
+            unsafe { owned_bytes(|out| ffi::oncelog_log_directory(self.handle.get(), out)) }?;
+        Ok(String::from_utf8_lossy(&path).into_owned())
     }
 
     /// Durably deletes the records below `offset`, or below the high watermark if it is -1.

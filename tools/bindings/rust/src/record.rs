@@ -12,6 +12,12 @@ pub struct Header<'a> {
     pub value: Option<&'a [u8]>,
 }
 
+impl Header<'_> {
+    fn lend(&self) -> ffi::Header {
+        ffi::Header { key: Some(self.key).into(), value: self.value.into() }
+    }
+}
+
 /// A record to write, or one that was read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record<'a> {
@@ -50,34 +56,68 @@ impl<'a> Record<'a> {
     }
 
     pub(crate) fn with_raw<T>(&self, call: impl FnOnce(&ffi::Record) -> T) -> T {
-        let lend = |h: &Header| ffi::Header { key: Some(h.key).into(), value: h.value.into() };
-        let headers: Vec<_> = self.headers.iter().map(lend).collect();
-        call(&ffi::Record {
+        let headers: Vec<_> = self.headers.iter().map(Header::lend).collect();
+        call(&self.to_raw(&headers))
+    }
+
+    /// `headers` starts with those of this record.
+    fn to_raw(&self, headers: &[ffi::Header]) -> ffi::Record {
+        ffi::Record {
             timestamp_ms: self.timestamp_ms,
             key: self.key.into(),
             value: self.value.into(),
             headers: headers.as_ptr(),
-            header_count: headers.len(),
+            header_count: self.headers.len(),
             ..Default::default()
-        })
+        }
     }
 
     /// # Safety
     /// The header array is valid now, and all keys and values for `'a`.
     pub(crate) unsafe fn from_raw(raw: &ffi::Record) -> Self {
+        unsafe { Self::from_raw_reusing(raw, Vec::with_capacity(raw.header_count)) }
+    }
+
+    /// # Safety
+    /// As for [`from_raw`](Self::from_raw). `headers` is empty.
+    pub(crate) unsafe fn from_raw_reusing(raw: &ffi::Record, mut headers: Vec<Header<'a>>) -> Self {
         unsafe {
-            let header = |index| {
+            headers.extend((0..raw.header_count).map(|index| {
                 let ffi::Header { key, value } = &*raw.headers.add(index);
                 Header { key: key.borrow().unwrap_or_default(), value: value.borrow() }
-            };
+            }));
             Self {
                 offset: raw.offset,
                 timestamp_ms: raw.timestamp_ms,
                 key: raw.key.borrow(),
                 value: raw.value.borrow(),
-                headers: (0..raw.header_count).map(header).collect(),
+                headers,
             }
         }
+    }
+}
+
+/// An array of records for the C API. It points to the bytes of the records that it was made from.
+pub(crate) struct RawRecords {
+    records: Vec<ffi::Record>,
+    _headers: Vec<ffi::Header>,
+}
+
+impl RawRecords {
+    pub fn new(records: &[Record]) -> Self {
+        let all = records.iter().flat_map(|record| &record.headers);
+        let headers: Vec<_> = all.map(Header::lend).collect();
+        let mut rest = &headers[..];
+        let lend = |record: &Record| {
+            let raw = record.to_raw(rest);
+            rest = &rest[record.headers.len()..];
+            raw
+        };
+        Self { records: records.iter().map(lend).collect(), _headers: headers }
+    }
+
+    pub fn as_ptr(&self) -> *const ffi::Record {
+        self.records.as_ptr()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Stores and their events.
 
-use crate::handle::{Handle, c_string, close_on_drop, config, owned_string};
+use crate::handle::{Handle, c_string, close_on_drop, config, owned_bytes, owned_string};
 use crate::{Error, Log, Result, Settings, callback, error::check, ffi, workers::Workers};
 use std::ffi::{CString, c_char, c_void};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -202,14 +202,9 @@ impl Store {
 
     /// The metrics in the Prometheus text format.
     pub fn metrics(&self) -> Result<String> {
-        let mut bytes = ffi::Bytes::from(None);
-        unsafe {
-            let text = Handle::open(ffi::oncelog_buffer_free, |out| {
-                ffi::oncelog_store_metrics(self.shared.get(), out)
-            })?;
-            check(ffi::oncelog_buffer_bytes(text.get(), &mut bytes))?;
-            Ok(String::from_utf8_lossy(bytes.borrow().unwrap_or_default()).into_owned())
-        }
+        let text =
+            unsafe { owned_bytes(|out| ffi::oncelog_store_metrics(self.shared.get(), out)) }?;
+        Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
     /// Shuts down cleanly and unlocks the directories. Close the coordinator first. Later calls on
