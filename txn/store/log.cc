@@ -121,7 +121,8 @@ class CallbackAppend final : public AppendOp, public Shard::Callback, private Pr
   Failure failure_;
   std::int64_t budget_bytes_ = 0;
 };
-static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 32);
+// The allocator adds 8 bytes and rounds up to 16. The other 16 are for the message.
+static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 24);
 
 /// As `make_reply`, and names the log in an error.
 template <class Outcome>
@@ -487,7 +488,9 @@ Status Log::integrity() const {
 }
 
 LogOptions Log::options() const {
-  return core_->options();
+  LogOptions options = core_->options();
+  options.user_data = core_->settings().user_data();
+  return options;
 }
 
 Status Log::configure(const std::map<std::string, std::string>& config) {

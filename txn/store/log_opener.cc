@@ -195,7 +195,7 @@ struct LogOpener::Opening {
   std::span<const std::string> allowed_dirs = {};
   bool is_new = false;               // see NewLog
   bool has_new_settings = false;     // they differ from the stored ones, and replace them
-  bool must_store_settings = false;  // they keep more records, and have no other copy
+  bool must_store_settings = false;  // see `must_be_stored`; they have no other copy
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
   bool was_clean = false;                              // the clean-shutdown marker covers it
@@ -537,22 +537,26 @@ Status LogOpener::check_and_load(Opening& opening) const {
   }
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
   ONCELOG_TRY(data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); }));
-  if (options_.maintenance) opening.settings.options = opening.options;  // see CopyOpener::read
+  if (options_.maintenance) {  // see CopyOpener::read
+    const LogOptions wanted = std::exchange(opening.settings.options, opening.options);
+    opening.settings.options.user_data = wanted.user_data;
+  }
   opening.log.core->settings().set(opening.settings);
   opening.log.core->settings().set_listed(opening.listed);
   return opening.log.is_damaged && !opening.must_store_settings ? Status{} : save_settings(opening);
 }
 
 /// Computes the log's settings. `stored` is null if it has none. Returns whether they keep more
-/// records than before.
+/// records than before, or change the user's data.
 Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* stored,
                                       TimestampMs now_ms) const {
   const Request& wanted = *opening.wanted;
-  const LogSettings before = stored != nullptr ? *stored : LogSettings();
+  const bool inherits = stored == wanted.inherited.get();
+  LogSettings before = stored != nullptr ? *stored : LogSettings();
+  if (inherits) before.options.user_data.clear();  // it belongs to the other partition
   OpenLogOptions changes = wanted.changes;
   if (wanted.listed != nullptr) {
     // The other partitions' record would make a log's own default look like an operator's choice.
-    const bool inherits = stored == wanted.inherited.get();
     std::vector<std::string> unknown;  // settings that get no record until a list has them
     for (const auto& [name, value] : wanted.listed->last()) {
       if ((inherits && wanted.listed->inherited().contains(name)) || value.empty() ||
@@ -577,7 +581,7 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
   }
   ONCELOG_TRY_ASSIGN(opening.settings, settings_after(before, requested_change(wanted, changes),
                                                       wanted.user(), now_ms));
-  return keeps_more_records(opening.settings.options, before.options);
+  return must_be_stored(opening.settings.options, before.options);
 }
 
 Status LogOpener::plan_new_log(Opening& opening) const {
@@ -640,8 +644,8 @@ Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) con
                  "that either setting keeps; start the broker with all its disks to settle that");
   }
   opening.listed = listed;
-  ONCELOG_TRY_ASSIGN(const bool keeps_more, apply_request(opening, stored ? &current : nullptr,
-                                                          environment_.clock->wall_ms()));
+  ONCELOG_TRY_ASSIGN(const bool is_needed, apply_request(opening, stored ? &current : nullptr,
+                                                         environment_.clock->wall_ms()));
   opening.options = options_in_force(opening.settings, wanted.user());
   const bool names_nothing = !wanted.options && wanted.changes.config.empty() && !wanted.listed;
   if (options_.maintenance || names_nothing) return stored;
@@ -651,12 +655,15 @@ Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) con
   // An earlier attempt may have renamed the file without making that durable.
   opening.has_new_settings = !stored || !are_same_settings(current, opening.settings) ||
                              opening.listed != listed || opening.log.has_unsynced_settings;
-  opening.must_store_settings = stored && !wanted.origin && keeps_more;
+  // A broker has its own copy of all but the user's data.
+  opening.must_store_settings =
+      stored && !wanted.origin ? is_needed
+                               : opening.settings.options.user_data != current.options.user_data;
   return stored;
 }
 
 /// On a full disk, the open succeeds and the settings are stored later, because a shorter retention
-/// is how space is freed. It fails only if they keep more records or switch tiered storage.
+/// is how space is freed. It fails only if they must be stored, or switch tiered storage.
 Status LogOpener::save_settings(Opening& opening) const {
   if (!opening.has_new_settings) return {};
   FileSystem& files = *environment_.files;

@@ -33,7 +33,10 @@ bool is_online(const Topic* topic) {
 /// The settings with which an internal topic was opened, so that its coordinator keeps them.
 TopicConfig log_config_of(const Topic& topic) {
   for (const auto& partition : topic.partitions) {
-    if (partition->log) return stored_config(partition->log->options());
+    if (!partition->log) continue;
+    LogOptions options = partition->log->options();
+    options.user_data.clear();  // each partition keeps its own
+    return stored_config(options);
   }
   return {};
 }

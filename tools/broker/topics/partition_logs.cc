@@ -60,9 +60,12 @@ bool needs_later_release(const Error& error) {
 }
 
 SettingsFailures configure_partition_logs(WantedSettings wanted) {
-  // An open log would refuse all the options if this one differed. It applies at the next start.
-  for (auto& [log, settings] : wanted)
-    settings.options.segment_index_bytes = log->options().segment_index_bytes;
+  for (auto& [log, settings] : wanted) {
+    const LogOptions own = log->options();
+    // An open log would refuse all the options if this one differed. It applies at the next start.
+    settings.options.segment_index_bytes = own.segment_index_bytes;
+    settings.options.user_data = own.user_data;  // not a setting of the topic, so not a difference
+  }
   std::erase_if(wanted, [](const auto& one) { return has_settings(*one.first, one.second); });
   // Calls that run together share their flushes. Repeating one only waits for it, or retries it.
   for (std::size_t i = 1; i < wanted.size(); ++i)

@@ -353,6 +353,9 @@ int run(ProduceArguments options) {
   int interrupt = 0;
   const Status status = edit_log(edit, [&](const EditedLog& edited) -> Status {
     ONCELOG_TRY(store_setting_changes(edited.io, edited.log, *config));
+    // That call replaces all options, which cannot remove these bytes.
+    if (const auto data = config->find("user.data"); data != config->end() && data->second.empty())
+      ONCELOG_TRY(edited.log.configure({*data}));
     ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
     LineAppender appender(edited.log, options, writer, edited.io.clock());
     Status appended = append_lines(edited, options, appender);

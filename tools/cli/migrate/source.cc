@@ -11,6 +11,7 @@
 
 #include <fnmatch.h>
 
+#include "oncelog/inspect.h"
 #include "oncelog/internal_topics.h"
 
 #include "tools/cli/migrate/source_retention.h"
@@ -95,6 +96,7 @@ class SourceReader {
       topic.config = config_of(topic, entry, given);
       for (const SourceLog& log : topic.logs) {
         topic.committed.add(log.committed);
+        note_user_data(log);
         if (!has_cleanup_policy(topic.config, "compact")) check_gaps(log, entry);
       }
       for (const auto& [setting, value] : given) {
@@ -133,6 +135,13 @@ class SourceReader {
   }
 
   void report_loss(const std::string& loss) { incomplete(loss, "restore the records"); }
+
+  /// Kafka has no place for it.
+  void note_user_data(const SourceLog& log) {
+    const Result<std::optional<LogOptions>> stored = read_stored_options(*log.files, log.path);
+    if (!stored.ok() || !*stored || (*stored)->user_data.empty()) return;
+    findings_.notes.push_back(text("{}: user.data is not copied", log.path));
+  }
 
   /// The source's settings. A value that is `given` will replace them, and so needs no note.
   Properties config_of(const SourceTopic& topic, const TopicEntry& entry, const Properties& given) {

@@ -91,7 +91,9 @@ struct LogOptions {
   /// records that are only in the bucket
   bool remote_delete_on_disable = false;
 
-  /// user.data: up to 4,096 bytes of any value, which are stored with the log and not interpreted
+  /// user.data: up to 4,096 bytes of any value, which are stored with the log and not interpreted.
+  /// A call that replaces all options keeps the stored bytes if this is empty. To remove them, name
+  /// the setting, as in `configure({{"user.data", ""}})`.
   std::string user_data = {};
 
   Visibility effective_visibility() const {
@@ -116,7 +118,8 @@ Status apply_config(LogOptions& options, const std::map<std::string, std::string
 /// The settings that are stored with a log, by the names of `apply_config`. These options belong to
 /// one opening and are not stored: durability, visibility, on_damage, on_holed_tail,
 /// txn_verification, sole_writer and duplicate_search. The five settings of tiered storage are
-/// included only if they differ from their defaults.
+/// included only if they differ from their defaults, and user.data only if it is not empty. Its
+/// value is not escaped.
 std::map<std::string, std::string> stored_config(const LogOptions& options);
 
 }  // namespace oncelog

@@ -63,7 +63,8 @@ struct LogSettings {
   SettingsOrigin origin = {};
 };
 
-/// Whether `stored_config` can have this name.
+/// Whether a `SettingsOrigin` can have this name. Those are the names of `stored_config`, except
+/// user.data, which belongs to one log and not to its topic.
 bool is_stored_setting(const std::string& name);
 /// Whether retention or compaction under `second` can remove a record that `first` keeps.
 bool keeps_more_records(const LogOptions& first, const LogOptions& second);
@@ -87,8 +88,8 @@ LogSettings log_settings(const Log& log);
 ///
 /// Errors:
 /// - those of `Log::set_options`.
-/// - kInvalidArgument: the origin has a name that is not stored, a value of several lines or more
-///   than 256 bytes, or an invalid revision.
+/// - kInvalidArgument: the origin has a name that `is_stored_setting` rejects, a value of several
+///   lines or more than 256 bytes, or an invalid revision.
 Status set_log_settings(Log& log, const LogSettings& settings);
 void set_log_settings(Log& log, const LogSettings& settings, std::function<void(Status)> done);
 

@@ -22,6 +22,11 @@ LogSettings SettingsWriter::get() const {
   return current_;
 }
 
+std::string SettingsWriter::user_data() const {
+  const MutexLock lock(mutex_);
+  return current_.options.user_data;
+}
+
 void SettingsWriter::set(const LogSettings& settings) {
   const MutexLock lock(mutex_);
   current_ = settings;
@@ -43,6 +48,7 @@ Task<Status> SettingsWriter::write(const LogSettings& settings, LogOptions& stor
       const auto read = read_log_settings(*env_.files, directory);
       if (read.ok() && *read) {
         stored = options_in_force(**read, env_.settings_user);
+        stored.user_data = (*read)->options.user_data;
         if (may_skip && are_same_settings(**read, settings)) return FileUpdate{directory};
       }
     }
@@ -60,7 +66,7 @@ Task<Status> SettingsWriter::save(const LogSettings& settings, bool changes_tier
   LogOptions stored = before;
   const Status saved = co_await write(settings, stored);
   if (saved.ok() || saved.error().code != ErrorCode::kDiskFull || changes_tiering ||
-      keeps_more_records(settings.options, before) || keeps_more_records(settings.options, stored))
+      must_be_stored(settings.options, before) || must_be_stored(settings.options, stored))
     co_return saved;
   save_later();
   env_.notify(StoreEvent::Kind::kWarning, metadata_.name(),

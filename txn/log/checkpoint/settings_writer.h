@@ -26,6 +26,8 @@ class SettingsWriter {
 
   /// Any thread.
   LogSettings get() const ONCELOG_EXCLUDES(mutex_);
+  /// Any thread. The log's other parts have its options without these bytes.
+  std::string user_data() const ONCELOG_EXCLUDES(mutex_);
   /// The opening thread may call this and the next two.
   void set(const LogSettings& settings) ONCELOG_EXCLUDES(mutex_);
   /// Every save repeats these, whoever changes the settings.
@@ -34,8 +36,8 @@ class SettingsWriter {
   void save_later();
 
   /// Returns when the settings are durable. On a full disk it warns and succeeds, because a
-  /// shorter retention is how space is freed, unless they keep more records or turn tiered storage
-  /// on or off.
+  /// shorter retention is how space is freed, unless they keep more records, change the user's
+  /// data, or turn tiered storage on or off.
   Task<Status> save(const LogSettings& settings, bool changes_tiering);
   /// When `save_again` is due; kNoDeadline if the settings are stored.
   std::int64_t retry_ns() const { return retry_ns_; }
@@ -44,7 +46,8 @@ class SettingsWriter {
   Task<bool> are_stored_as_tiered();
 
  private:
-  /// Sets `stored` to the options that the file put in force, if it can be read.
+  /// Sets `stored` to the options that the file put in force and its user's data, if it can be
+  /// read.
   Task<Status> write(const LogSettings& settings, LogOptions& stored);
 
   const LogEnvironment& env_;

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "txn/log/settings/user_data.h"
+
 namespace oncelog {
 namespace {
 
@@ -174,6 +176,10 @@ Status set_option(LogOptions& options, const std::string& name, const std::strin
   for (const NumberOption& option : kNumbers) {
     if (name == option.name) return set_number(options, option, value);
   }
+  if (name == kUserDataSetting) {
+    options.user_data = value;
+    return {};
+  }
   if (name == kDirtyRatio) return set_dirty_ratio(options, value);
   if (name == kCompressionLevel)
     return parse_option_integer(name, value, options.compression_level);
@@ -237,6 +243,10 @@ Status validate(const LogOptions& options) {
   }
   if (options.remote_storage_enable && options.cleanup_compact)
     return bad_option("cleanup.policy", "compact", "delete, which remote.storage.enable needs");
+  if (options.user_data.size() > kUserDataBytesMax) {
+    return bad_option(kUserDataSetting, std::to_string(options.user_data.size()) + " bytes long",
+                      "at most " + std::to_string(kUserDataBytesMax));
+  }
   return check_choices(options);
 }
 
@@ -259,6 +269,7 @@ std::map<std::string, std::string> stored_config(const LogOptions& options) {
   for (const auto& [name, member] : kTieringSwitches) {
     if (options.*member) config.emplace(name, "true");
   }
+  if (!options.user_data.empty()) config.emplace(kUserDataSetting, options.user_data);
   config.emplace(kDirtyRatio, ratio_text(options.min_cleanable_dirty_ratio));
   config.emplace(kCompressionLevel, std::to_string(options.compression_level));
   config.emplace(kProducersMax, std::to_string(options.producers_max));

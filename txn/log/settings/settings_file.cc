@@ -1,6 +1,7 @@
 // A state file with lines of name=value: the values in effect, and then their origin.
 #include "txn/log/settings/settings_file.h"
 
+#include <charconv>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -11,6 +12,7 @@
 #include "storage/base/unknown_version.h"
 #include "txn/log/legacy/settings_version_1.h"
 #include "txn/log/settings/settings_rules.h"
+#include "txn/log/settings/user_data.h"
 
 namespace oncelog {
 namespace {
@@ -20,6 +22,31 @@ constexpr StateFile kStoredSettings{
     .remedy = "`oncelog serve` or an open with explicit options replaces it",
     .version_line = "version=2",
     .bytes_max = 64 << 10};
+
+/// Two hexadecimal digits for each byte, because a value must be one line.
+std::string encode_user_data(std::string_view bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string digits;
+  for (const char one : bytes) {
+    const std::size_t byte = static_cast<unsigned char>(one);
+    digits += {kDigits[byte / 16], kDigits[byte % 16]};
+  }
+  return digits;
+}
+
+Result<std::string> decode_user_data(std::string_view digits) {
+  std::string bytes;
+  for (std::size_t at = 0; at < digits.size(); at += 2) {
+    const char* const pair = digits.data() + at;
+    unsigned char byte = 0;
+    if (at + 1 == digits.size() || std::from_chars(pair, pair + 2, byte, 16).ptr != pair + 2) {
+      return make_error(ErrorCode::kDamaged,
+                        "user.data has no pair of hexadecimal digits at " + std::to_string(at));
+    }
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
 
 Result<LogSettings> decode_settings(std::string_view text, ListedValues& listed) {
   LogSettings settings;
@@ -38,6 +65,8 @@ Result<LogSettings> decode_settings(std::string_view text, ListedValues& listed)
     const std::string name = key.substr(key.find(':') + 1);
     if (key == "revisions") {
       ONCELOG_TRY_ASSIGN(origin.history, decode_revisions(value));
+    } else if (key == kUserDataSetting) {
+      ONCELOG_TRY_ASSIGN(values[key], decode_user_data(value));
     } else if (key == "defaults") {
       if (value != "library") origin.defaults = SettingsDefaults::kBroker;
     } else if (key.starts_with("listed:")) {
@@ -70,7 +99,9 @@ std::vector<std::byte> encode_settings(const LogOptions& options, const Settings
     for (const auto& [name, value] : values)
       text.append(prefix).append(name).append("=").append(value).append("\n");
   };
-  add("", stored_config(options));
+  LogOptions printable = options;
+  printable.user_data = encode_user_data(options.user_data);
+  add("", stored_config(printable));
   add("", {{"defaults", origin.defaults == SettingsDefaults::kLibrary ? "library" : "broker"},
            {"revisions", encode_revisions(origin.history)}});
   add("named:", origin.named);

@@ -29,6 +29,7 @@
 #include <utility>
 
 #include "txn/log/settings/settings_history.h"
+#include "txn/log/settings/user_data.h"
 
 namespace oncelog {
 namespace {
@@ -41,9 +42,10 @@ constexpr std::array kRecordLimits{&LogOptions::retention_ms, &LogOptions::reten
                                    &LogOptions::min_compaction_lag_ms,
                                    &LogOptions::delete_retention_ms};
 
-/// `stored_config` with the defaults that it omits.
+/// The settings that have an origin, with the defaults that `stored_config` omits.
 SettingValues all_setting_values(const LogOptions& options) {
   SettingValues values = stored_config(options);
+  values.erase(kUserDataSetting);
   values.emplace("local.retention.ms", std::to_string(options.local_retention_ms));
   values.emplace("local.retention.bytes", std::to_string(options.local_retention_bytes));
   for (const char* const name :
@@ -155,7 +157,7 @@ Status check_origin(const SettingsOrigin& origin) {
   for (const SettingValues* const values : {&origin.named, &origin.kept}) {
     for (const auto& [name, value] : *values) {
       if (!is_stored_setting(name))
-        return make_error(ErrorCode::kInvalidArgument, "not a stored setting: " + name);
+        return make_error(ErrorCode::kInvalidArgument, "not a stored setting of a topic: " + name);
       if (value.size() <= kNamedValueBytesMax && !value.contains('\n')) continue;
       return make_error(ErrorCode::kInvalidArgument,
                         "the value of " + name + " is not one line of at most " +
@@ -174,6 +176,8 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
   ONCELOG_TRY(validate(options));
   const SettingsHistory& history = current.origin.history;
   LogSettings next{options, change.origin.value_or(current.origin)};
+  if (!change.config && options.user_data.empty())
+    next.options.user_data = current.options.user_data;
   std::string_view writer = kLibraryWriter;
   bool is_news = false;  // adds a revision even if nothing changes
   if (change.origin) {
@@ -186,7 +190,8 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
     name_given_settings(*change.config, next);
     // A broker wrote the last revision, and may have changed its own copy since. Without a new
     // revision, that copy would count as later than this call, and replace its value.
-    is_news = !change.config->empty() && !history.empty() && history.back().writer != writer;
+    const bool is_of_topic = change.config->size() > change.config->count(kUserDataSetting);
+    is_news = is_of_topic && !history.empty() && history.back().writer != writer;
   } else {
     const bool stays_suspended = restore_suspended_lags(current, user, next.options);
     name_changed_settings(current.options, user, next);
@@ -199,6 +204,10 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
     seed.append(name).append(value);
   next.origin.history = next_revision(history, writer, seed);
   return next;
+}
+
+bool must_be_stored(const LogOptions& next, const LogOptions& before) {
+  return keeps_more_records(next, before) || next.user_data != before.user_data;
 }
 
 bool are_same_settings(const LogSettings& one, const LogSettings& other) {
@@ -214,12 +223,19 @@ LogSettings as_seen_by_library(LogSettings stored) {
 }
 
 LogOptions options_in_force(const LogSettings& settings, SettingsUser user) {
-  if (user == SettingsUser::kBroker) return settings.options;
   LogOptions options = settings.options;
+  options.user_data.clear();
+  if (user == SettingsUser::kBroker) return options;
   if (!settings.origin.named.contains("retention.ms")) options.retention_ms = -1;
   if (!settings.origin.named.contains("retention.bytes")) options.retention_bytes = -1;
   if (options.cleanup_compact && !settings.origin.named.contains("cleanup.policy"))
     options.min_compaction_lag_ms = options.max_compaction_lag_ms = kUnlimited;
+  return options;
+}
+
+LogOptions stored_options_of(const LogSettings& settings) {
+  LogOptions options = options_in_force(settings, SettingsUser::kLibrary);
+  options.user_data = settings.options.user_data;
   return options;
 }
 

@@ -34,14 +34,18 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
                                    SettingsUser user, TimestampMs now_ms);
 /// Errors: kInvalidArgument if the settings file could not hold it.
 Status check_origin(const SettingsOrigin& origin);
+/// Whether a crash would lose records or the user's data, if it brought `before` back.
+bool must_be_stored(const LogOptions& next, const LogOptions& before);
 bool are_same_settings(const LogSettings& one, const LogSettings& other);
 
 /// Removes a broker's overrides from a log that follows the library's defaults, and the seven days
 /// that were the default up to release 0.1.9.
 LogSettings as_seen_by_library(LogSettings stored);
 /// For the library, retention and compaction act only by a retention.ms, retention.bytes or
-/// cleanup.policy that someone has named.
+/// cleanup.policy that someone has named. The result lacks the user's data.
 LogOptions options_in_force(const LogSettings& settings, SettingsUser user);
+/// The options in force for the library, with the user's data.
+LogOptions stored_options_of(const LogSettings& settings);
 
 /// The limits at which a log starts a new segment.
 struct RollRules {
