@@ -66,6 +66,17 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# Appending and reading records, the end offset of a fetch, and the user's data.
+oncelog_add_tests(oncelog_log_records_tests unit
+  log/append_records_test.cc
+  log/user_data_test.cc
+  read/fetch_end_test.cc
+  read/record_read_model_test.cc
+  read/record_read_test.cc
+  remote/remote_records_test.cc
+  remote/tiered_node.cc)
+target_link_libraries(oncelog_log_records_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # Batches that have the sequences of an earlier one.
 oncelog_add_tests(oncelog_duplicate_tests unit
   append/duplicate_records_test.cc

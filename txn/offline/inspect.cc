@@ -70,7 +70,7 @@ Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, read_log_settings(files, directory));
   if (!stored) return std::optional<LogOptions>();
-  return std::optional(options_in_force(*stored, SettingsUser::kLibrary));
+  return std::optional(stored_options_of(*stored));
 }
 
 PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded)
@@ -160,29 +160,25 @@ Result<std::optional<Offset>> PartitionInspector::offset_for_time(TimestampMs ti
 }
 
 Result<Offset> PartitionInspector::offset_of_last(std::int64_t count, Isolation isolation) const {
-  if (count < 0)
-    return make_error(ErrorCode::kInvalidArgument,
-                      "negative record count " + std::to_string(count));
-  return OfflineReader(*files_, *loaded_, isolation).offset_of_last(count);
+  OfflineReader reader(*files_, *loaded_, isolation);
+  return find_first_selected(reader, {.last = count});
 }
 
 Status PartitionInspector::read_batches(const BatchVisitor& visit) const {
   if (!visit) return make_error(ErrorCode::kInvalidArgument, "the batch visitor is null");
-  const auto parse = [&visit](const ScannedBatch& batch, Offset& next) -> Result<bool> {
+  const auto parse = [&visit](const SourceBatch& batch) -> Result<bool> {
     ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
     ONCELOG_TRY(visit(view));
-    next = batch.header.next_offset();
     return true;
   };
   OfflineReader reader(*files_, *loaded_, Isolation::kReadUncommitted);
-  return reader.read_batches(offsets().log_start, parse).status();
+  return reader.scan(reader.start(), kUnlimited, parse).status();
 }
 
 Result<Offset> PartitionInspector::read(const RecordReadOptions& options,
                                         const RecordVisitor& visit) const {
-  if (!visit) return make_error(ErrorCode::kInvalidArgument, "the record visitor is null");
-  return OfflineReader(*files_, *loaded_, options.isolation)
-      .read(options.from.value_or(offsets().log_start), visit);
+  OfflineReader reader(*files_, *loaded_, options.isolation);
+  return read_selected(reader, options, visit);
 }
 
 }  // namespace oncelog

@@ -1,44 +1,53 @@
-// Reads the records of a partition from its files, as a consumer would see them.
+// Reads the batches of a partition from its files, as a consumer would see them.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
+#include <memory>
 
 #include "oncelog/inspect.h"
 
+#include "index/offset_index.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/log/read/record_selection.h"
 #include "txn/offline/offline_state.h"
 
 namespace oncelog {
 
+/// The first offset that `isolation` cannot read.
+Offset visible_end(const PartitionOffsets& offsets, Isolation isolation);
+
 /// The state of one call of PartitionInspector::read. Borrows the file system and the log.
-class OfflineReader {
+class OfflineReader final : public BatchSource {
  public:
-  using Visit = PartitionInspector::RecordVisitor;
   OfflineReader(FileSystem& files, const OfflineLog& loaded, Isolation isolation);
 
-  Result<Offset> read(Offset from, const Visit& visit);
-  /// Advances `next` past the records that it has used, and returns whether to continue.
-  using VisitBatch = std::function<Result<bool>(const ScannedBatch&, Offset& next)>;
-  Result<Offset> read_batches(Offset from, const VisitBatch& visit);
-  Result<Offset> offset_of_last(std::int64_t count);
+  Result<Offset> scan(Offset from, Offset to, const VisitBatch& visit) override;
 
  private:
+  struct Scan {
+    Offset next = 0;
+    Offset end = 0;
+    std::int64_t bytes = 0;  ///< of the batches that it has passed
+  };
   enum class Stop : std::uint8_t {
-    kEnd,      ///< the segment ended
-    kBound,    ///< the next batch extends past `bound_`
+    kSegmentEnd,
+    kScanEnd,
+    kBound,    ///< the next batch extends past `end()`
     kVisitor,  ///< the visitor returned false
   };
-  Result<Stop> read_segment(const LoadedSegment& segment, Offset& next, const VisitBatch& visit);
-  Status check_nothing_lost(Offset next, Offset end = INT64_MAX) const;
-  Result<bool> read_batch(const ScannedBatch& batch, Offset& next, const Visit& visit) const;
+  Status load_aborted(Offset from);
+  std::int64_t position_before(const LoadedSegment& segment, File& file, Offset offset);
+  Result<Stop> read_segment(const LoadedSegment& segment, Scan& scan, const VisitBatch& visit);
+  Status check_nothing_lost(Offset next, Offset to = kUnlimited) const;
   bool is_aborted(const BatchHeader& header) const;
 
   FileSystem& files_;
   const OfflineLog& loaded_;
   const Isolation isolation_;
-  const Offset bound_;  // the first offset that is not visible
+  const LoadedSegment* indexed_segment_ = nullptr;  // the last whose index file was read
+  std::unique_ptr<OffsetIndex> index_;              // of that segment; null if it is unusable
+  Offset aborted_from_ = kUnlimited;                // `aborted_` covers the batches from here on
   /// Per producer: last offset (the marker's) to first offset. Empty unless read_committed.
   std::map<ProducerId, std::map<Offset, Offset>> aborted_;
 };

@@ -15,6 +15,7 @@
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/remote/uploaded_part.h"
 #include "txn/offline/log_locator.h"
+#include "txn/offline/offline_reader.h"
 #include "txn/offsets/offset_table.h"
 
 namespace oncelog {
@@ -161,13 +162,33 @@ Result<T> ReadOnlyLog::refreshing(const Call& call) {
   }
 }
 
+/// A range that begins in the bucket can be read if its last records are all local.
+Result<Offset> ReadOnlyLog::read_view(RecordReadOptions options, const RecordVisitor& visit) const {
+  const Offset from = options.from.value_or(offsets_.log_start);
+  if (from >= offsets_.log_start && from < offsets_.local_start) {
+    if (!options.last || options.end.value_or(kUnlimited) < offsets_.local_start)
+      return remote_error();
+    options.from = offsets_.local_start;
+    RecordReadOptions all = options;
+    all.count.reset();
+    std::int64_t missing = *options.last;
+    ONCELOG_TRY(view_.read(all, [&missing](const RecordView&) { return --missing > 0; }));
+    if (missing > 0) return remote_error();
+  }
+  return view_.read(options, visit);
+}
+
 Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
                                  const PartitionInspector::RecordVisitor& visit) {
-  if (!visit) return view_.read(options, visit);
+  ONCELOG_TRY(check_read_arguments(options, visit));
   RecordReadOptions rest = options;
   std::optional<VisitedRecord> last;
+  Offset first_end = kUnlimited;  // of the view in which the first record was visited
   const auto visit_once = [&](const RecordView& record) {
+    if (!last) first_end = visible_end(offsets_, options.isolation);
     rest.from = record.offset + 1;
+    rest.last.reset();
+    if (rest.count) --*rest.count;
     last.emplace(record);
     return visit(record);
   };
@@ -175,9 +196,10 @@ Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
     const std::optional<Offset> before = rest.from;
     Result<Offset> next = refreshing<Offset>([&]() -> Result<Offset> {
       if (last) ONCELOG_TRY(check_not_replaced(view_, *last));
-      const Offset from = rest.from.value_or(offsets_.log_start);
-      if (from >= offsets_.log_start && from < offsets_.local_start) return remote_error();
-      return view_.read(RecordReadOptions(rest), visit_once);
+      // Only a view that has grown gets an end. In another, that would hide the loss of its tail.
+      if (visible_end(offsets_, options.isolation) > first_end)
+        rest.end = std::min(first_end, options.end.value_or(kUnlimited));
+      return read_view(rest, visit_once);
     });
     if (next.ok() || !may_be_outdated(next.error()) || rest.from == before) return next;
   }

@@ -50,7 +50,8 @@ struct FetchRequest {
   /// would need a temporary file.
   bool stop_at_file_end = false;
   /// End the page before the first batch that starts at or after this offset. The last batch may
-  /// still have later records.
+  /// still have later records, and `next_offset` can be past it. The page is empty if this is not
+  /// above `offset`.
   std::optional<Offset> end_offset = {};
 };
 

@@ -103,12 +103,12 @@ class PartitionInspector {
   Result<LsoExplanation> explain_lso() const;
 
   using RecordVisitor = oncelog::RecordVisitor;
-  /// Streams the records that a consumer with the given isolation level would receive, and returns
-  /// the offset from which to continue. Errors, possibly after some records were visited:
+  /// Streams the selected records, as a consumer with the given isolation level would receive them,
+  /// and returns the offset from which to continue. Errors, possibly after some were visited:
   /// - kOffsetOutOfRange: `from` is below the log start offset or above the log end offset.
   /// - kDamaged: data in the range is corrupt or missing.
   /// - those of RecordReader.
-  /// - kInvalidArgument: `visit` is null.
+  /// - kInvalidArgument: `visit` is null, or `end`, `count` or `last` is negative.
   Result<Offset> read(const RecordReadOptions& options, const RecordVisitor& visit) const;
   /// An error ends the read. The batch is valid only during the call.
   using BatchVisitor = std::function<Status(const RecordBatchView&)>;

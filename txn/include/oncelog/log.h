@@ -111,24 +111,31 @@ class Log {
   Log& operator=(const Log&) = delete;
   ~Log();
 
-  /// Appends one record, whose bytes are copied. Without a timestamp it gets the current time.
-  /// Errors: those of `append`.
+  /// Appends one record, whose bytes are copied. Without a timestamp it gets the time of the
+  /// store's clock. It has no producer id, so a retry is stored again unless it has an
+  /// `expected_offset`. Errors: those of `append_records`.
   Result<AppendResult> append_record(const RecordInput& record, const AppendOptions& options = {});
   void append_record(const RecordInput& record, const AppendOptions& options, AppendCallback done);
   /// The same for several records. They form one batch, so all or none are stored.
   ///
   /// Errors:
   /// - kInvalidArgument: `records` is empty, or the origin is not kClient.
+  /// - kMessageTooLarge: the batch of all records exceeds max.message.bytes.
   /// - Those of `append`.
   Result<AppendResult> append_records(const std::vector<RecordInput>& records,
                                       const AppendOptions& options = {});
   void append_records(const std::vector<RecordInput>& records, const AppendOptions& options,
                       AppendCallback done);
   /// Visits the selected records in offset order on the calling thread, and returns the offset
-  /// from which to continue. It does not wait for new records; `when` does.
+  /// from which to continue. It does not wait for new records; `when` does. No lock is held while
+  /// `visit` runs, so that may read or append. Like `fetch`, the call is allowed in a callback,
+  /// where it delays the other callbacks while it waits for the disk.
   ///
   /// Errors, possibly after some records were visited:
-  /// - kInvalidArgument: `visit` is null, or `end`, `count` or `last` is negative.
+  /// - kInvalidArgument: `visit` is null, or `end`, `count` or `last` is negative. Or the caller is
+  ///   a callback, and the records would have to be downloaded.
+  /// - kOffsetOutOfRange: `from` is outside the log, or a concurrent deletion or truncation has
+  ///   removed the next record. Without `from`, a deletion before the first visit is no error.
   /// - Those of `fetch` and of RecordReader.
   Result<Offset> read(const RecordReadOptions& options, const RecordVisitor& visit) const;
 
@@ -442,11 +449,13 @@ class Log {
                  std::function<void(Status)> done);
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that
   /// durably. Raising it starts a sync without waiting for it. On a full disk, settings that keep
-  /// no more records take effect with a warning event, and are stored when there is space.
+  /// no more records take effect with a warning event, and are stored when there is space, unless
+  /// they change user.data.
   ///
   /// `options` replaces all settings, so prefer `configure`. A shorter retention is reported in
   /// a warning event. If `visibility` is unset, a log with Visibility::kEmbedder keeps it, and also
-  /// keeps `sole_writer`, `duplicate_search` and `txn_verification`.
+  /// keeps `sole_writer`, `duplicate_search` and `txn_verification`. An empty `user_data` keeps the
+  /// stored bytes.
   ///
   /// Errors:
   /// - kInvalidArgument: an option is out of range, or segment.index.bytes differs.

@@ -55,8 +55,9 @@ class ReadOnlyLog {
   /// Errors, after which the view is unchanged: those of `ReadOnlyStore::open_log`.
   Status refresh();
 
-  /// As `PartitionInspector::read`. No record is visited twice. It also fails with
-  /// kOffsetOutOfRange if it has to refresh, and another record has replaced the last visited one.
+  /// As `PartitionInspector::read`. A refresh before the first visit selects the records again. A
+  /// later one continues the same selection, so no record is visited twice. The read then fails
+  /// with kOffsetOutOfRange if the next record is deleted, or the last visited one is replaced.
   Result<Offset> read(const RecordReadOptions& options,
                       const PartitionInspector::RecordVisitor& visit);
   /// The first record whose timestamp is at least `timestamp`, if any. Errors: those of `read`.
@@ -72,6 +73,7 @@ class ReadOnlyLog {
   Result<T> refreshing(const Call& call);
   Status adopt(PartitionInspector view);
   Error remote_error() const;
+  Result<Offset> read_view(RecordReadOptions options, const RecordVisitor& visit) const;
 
   std::shared_ptr<const ReadOnlyDirectories> directories_;
   TopicPartition name_;

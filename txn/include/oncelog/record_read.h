@@ -14,7 +14,11 @@ namespace oncelog {
 
 /// `from` and `end` give a range of offsets, `last` narrows that to its last records, and `count`
 /// to the first of those. Markers are never visited or counted, nor are aborted records with
-/// kReadCommitted.
+/// kReadCommitted. An `end` past the end for `isolation` is lowered to that, and the range is empty
+/// unless `end` is above `from`.
+///
+/// A read returns the offset from which to continue. That follows the last visited record if
+/// `count` or the visitor ends the read, and is otherwise the end of the range.
 struct RecordReadOptions {
   std::optional<Offset> from = {};  ///< default: the log start offset
   Isolation isolation = Isolation::kReadCommitted;

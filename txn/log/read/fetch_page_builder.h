@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <span>
@@ -19,6 +20,11 @@
 #include "txn/log/read/resident_file.h"
 
 namespace oncelog {
+
+/// No batch of the page starts at or after this offset.
+inline Offset end_offset_of(const FetchRequest& request) {
+  return request.end_offset.value_or(std::numeric_limits<Offset>::max());
+}
 
 class FetchPageBuilder {
  public:

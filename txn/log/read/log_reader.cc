@@ -104,7 +104,7 @@ Result<Gathered> gather(std::span<const std::shared_ptr<LogSegment>> segments,
   Gathered gathered{request.offset, 0};
   for (std::size_t i = 0; i < segments.size(); ++i) {
     const LogSegment& segment = *segments[i];
-    if (segment.base_offset() >= stop) break;
+    if (segment.base_offset() >= std::min(stop, end_offset_of(request))) break;
     place.segment_base = segment.base_offset();
     const std::optional<std::int64_t> begin = i == 0 ? page.position_of(place) : 0;
     if (segment.size() > 0) {
@@ -239,7 +239,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
   FetchPageBuilder builder(buffer, request, attempt.access);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;
-  if (request.offset < limit) {
+  if (request.offset < std::min(limit, end_offset_of(request))) {
     first = list.floor(request.offset);
     const bool has_segment = first < list.segments.size();
     const std::vector<CorruptSegment> corrupt =

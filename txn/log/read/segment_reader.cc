@@ -43,6 +43,7 @@ SegmentReader::SegmentReader(const LogSegment& segment, const FetchRequest& requ
     : segment_(segment),
       request_(request),
       stop_(stop),
+      end_offset_(end_offset_of(request)),
       page_(page),
       size_(segment.size()),
       expected_(segment.base_offset()) {}
@@ -53,6 +54,7 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     return result_;
   }
   ONCELOG_TRY_ASSIGN(open_, page_.open(segment_, !begin));
+  limit_read_ahead();
   const bool checks_cache = checks_residency(begin);
   const ByteSpan expected = checks_cache ? expected_reads(begin) : ByteSpan();
   file_ = checks_cache ? &resident_.emplace(*open_, segment_.unverified(), size_, expected.bytes,
@@ -62,7 +64,8 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
   verifies_ = request_.verify_crc;
   if (request_.file_ranges_only) {
     if (resident_) ONCELOG_TRY(resident_->require(expected.position, expected.bytes));
-    ONCELOG_TRY(decide_range_check(first_position(begin), room()));
+    const std::int64_t position = first_position(begin);
+    ONCELOG_TRY(decide_range_check(position, wanted_from(position)));
   }
   const std::size_t first = page_.count();
   Result<SegmentRead> read = read_batches(begin);
@@ -75,6 +78,14 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
   return read;
 }
 
+/// Reads ahead no further than the header of the batch that follows the end offset in the index. A
+/// reader that has its position does not load the index for that.
+void SegmentReader::limit_read_ahead() {
+  if (!request_.end_offset || open_->indexes == nullptr) return;
+  if (const auto last = open_->indexes->offset->range_of(end_offset_).last)
+    read_ahead_end_ = *last + kHeaderBytes;
+}
+
 /// A position at or shortly before the first batch of the page.
 std::int64_t SegmentReader::first_position(std::optional<std::int64_t> begin) const {
   return begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin;
@@ -84,7 +95,7 @@ std::int64_t SegmentReader::first_position(std::optional<std::int64_t> begin) co
 /// For file ranges, they include those of the search for the first batch.
 SegmentReader::ByteSpan SegmentReader::expected_reads(std::optional<std::int64_t> begin) const {
   const std::int64_t first = first_position(begin);
-  ByteSpan span{first, std::clamp<std::int64_t>(room(), 0, size_) + kLeadBytesMax};
+  ByteSpan span{first, std::clamp<std::int64_t>(wanted_from(first), 0, size_) + kLeadBytesMax};
   if (begin || !request_.file_ranges_only) return span;
   const OffsetIndex& index = *open_->indexes->offset;
   const std::int64_t lead = index.range_of(request_.offset).last.value_or(size_) - first;
@@ -284,7 +295,9 @@ Result<bool> SegmentReader::fill(std::int64_t bytes) {
   const std::int64_t rest = size_ - position_;
   const std::int64_t lead = std::max<std::int64_t>(near_ - position_, 0);
   const std::int64_t wanted =
-      lead > kLeadBytesMax ? kHeaderChunkBytes : lead + std::clamp<std::int64_t>(room(), 0, rest);
+      lead > kLeadBytesMax
+          ? kHeaderChunkBytes
+          : lead + std::clamp<std::int64_t>(wanted_from(position_ + lead), 0, rest);
   const std::int64_t goal = std::min(rest, std::max({bytes, wanted, kReadBytesMin}));
   while (have() < bytes) {
     const std::int64_t piece = std::max(bytes, std::min(goal, have() + kReadBytesMax)) - have();
@@ -304,7 +317,7 @@ SegmentReader::Action SegmentReader::classify(const BatchHeader& header) const {
     return Action::kFallBack;
   }
   if (header.last_offset() < request_.offset) return Action::kSkip;
-  if (header.last_offset() >= stop_) return Action::kStop;
+  if (is_withheld(header)) return Action::kStop;
   const bool is_forced = page_.count() == 0 && request_.at_least_one;
   return header.size_bytes() <= room() || is_forced ? Action::kAdd : Action::kFull;
 }
@@ -352,7 +365,7 @@ SegmentScanner SegmentReader::scanner_at(std::int64_t begin) const {
   options.check_crc = verifies();
   options.headers_only = request_.file_ranges_only && !verifies();
   options.chunk_bytes = static_cast<std::size_t>(
-      std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
+      std::clamp<std::int64_t>(std::min(wanted_from(begin), size_ - begin), 1024, 1 << 20));
   if (options.headers_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
   return {*file_, options};
 }
@@ -367,7 +380,7 @@ Status SegmentReader::extend_range(SegmentScanner& scanner) {
   Offset expected = expected_;
   scanner.advance_in_buffer([&](const BatchHeader& header, std::span<const std::byte> buffered) {
     const std::int64_t size = header.size_bytes();
-    if (size > left || header.last_offset() >= stop_) return false;
+    if (size > left || is_withheld(header)) return false;
     if (checks_offsets && header.base_offset != expected) {
       const auto end = static_cast<std::size_t>(size);
       if (buffered.size() < end + sizeof(Offset) ||
@@ -384,8 +397,8 @@ Status SegmentReader::extend_range(SegmentScanner& scanner) {
     const bool are_large =
         page_.stored_bytes() >= static_cast<std::int64_t>(page_.count()) * kLargeBatchBytes;
     const std::int64_t ahead_max = (are_large ? kHeaderChunkBytes : kHeaderRunBytes) - kHeaderBytes;
-    scanner.set_chunk_bytes(
-        static_cast<std::size_t>(kHeaderBytes + std::clamp<std::int64_t>(room(), 0, ahead_max)));
+    const auto ahead = std::clamp<std::int64_t>(wanted_from(scanner.position()), 0, ahead_max);
+    scanner.set_chunk_bytes(static_cast<std::size_t>(kHeaderBytes + ahead));
   }
   if (scanner.position() == begin) return {};
   if (resident_) ONCELOG_TRY(resident_->require(begin, scanner.position() - begin));
@@ -410,7 +423,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
       result_.stopped = true;
       return result_;
     }
-    if (batch->header.last_offset() >= stop_) {
+    if (is_withheld(batch->header)) {
       result_.withheld_from = batch->header.base_offset;
       result_.stopped = true;
       return result_;

@@ -8,8 +8,10 @@
 // `extend_range` passes over the ordinary ones in each piece.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <span>
 
@@ -27,14 +29,14 @@ struct SegmentRead {
   bool stopped = false;               ///< at the stop offset, or at corruption after a batch
   std::int64_t bytes_needed = 0;      ///< size of a first batch that does not fit
   std::int64_t position = -1;         ///< file position after the last added batch, or -1
-  Offset withheld_from = kNoOffset;   ///< base offset of the batch that reached the stop offset
+  Offset withheld_from = kNoOffset;   ///< base offset of the batch at the stop or end offset
   std::optional<SegmentFault> fault;  ///< corruption that did not make the read fail
 };
 
 /// Performs a single `read`. LIFETIME  borrows its arguments.
 class SegmentReader {
  public:
-  /// Batches that end at or after `stop` are not added.
+  /// Batches that end at or after `stop` are not added, nor those past the request's end offset.
   SegmentReader(const LogSegment& segment, const FetchRequest& request, Offset stop,
                 FetchPageBuilder& page);
 
@@ -70,6 +72,14 @@ class SegmentReader {
   void advance_past(const BatchHeader& header);
   void restart_buffer();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
+  bool is_withheld(const BatchHeader& header) const {
+    return header.last_offset() >= stop_ || header.base_offset >= end_offset_;
+  }
+  void limit_read_ahead();
+  /// How many bytes from `position` on the page will probably need.
+  std::int64_t wanted_from(std::int64_t position) const {
+    return std::min(room(), std::max<std::int64_t>(read_ahead_end_ - position, 0));
+  }
   std::int64_t skip_to_tail(std::int64_t position) const;
   Status choose_range_file(const ScannedBatch& batch);
   SegmentScanner scanner_at(std::int64_t begin) const;
@@ -79,8 +89,10 @@ class SegmentReader {
   const LogSegment& segment_;
   const FetchRequest& request_;
   const Offset stop_;
+  const Offset end_offset_;
   FetchPageBuilder& page_;
   const std::int64_t size_;
+  std::int64_t read_ahead_end_ = std::numeric_limits<std::int64_t>::max();  // only a hint
   ReadableSegmentPtr open_;
   std::optional<ResidentFile> resident_;
   File* file_ = nullptr;  // `resident_`, or else that of `open_`

@@ -62,6 +62,10 @@ Result<BlockRead> add_block(std::span<const std::byte> block, const BlockTable& 
     const BatchHeader& header = batch.header;
     if (header.last_offset() < request.offset) continue;
     if (header.last_offset() >= bounds.end || header.base_offset >= bounds.local_start) break;
+    if (header.base_offset >= end_offset_of(request)) {
+      read.next_offset = std::min(read.next_offset, header.base_offset);
+      break;
+    }
     const bool is_withheld = header.last_offset() >= bounds.limit;
     const bool fits = page.stored_bytes() + header.size_bytes() <= request.bytes_max ||
                       (page.count() == 0 && request.at_least_one);

@@ -201,20 +201,23 @@ Result<FetchPage> RemoteReader::fetch(FetchRequest request, FetchBuffer& buffer,
   request.convert_legacy = true;  // there are no file ranges to fetch instead
   FetchPageBuilder builder(buffer, request, access);
   BlockRead read{request.offset};
-  if (request.offset < limit) {
+  const Offset end_offset = end_offset_of(request);
+  if (request.offset < std::min(limit, end_offset)) {
     ONCELOG_TRY_ASSIGN(const RemoteSegment* const segment, segment_of(request.offset));
     ONCELOG_TRY_ASSIGN(const ItemPtr table, get_table(*segment, access));
     const std::vector<RemoteBlock>& blocks = table->table.blocks;
     const std::size_t index = table->table.find(request.offset);
-    ONCELOG_TRY_ASSIGN(const ItemPtr block,
-                       get_block(*segment, table, index, kBlocksPerDownload, access));
+    const std::size_t count_max =
+        std::min(kBlocksPerDownload, table->table.find(end_offset - 1) + 1 - index);
+    ONCELOG_TRY_ASSIGN(const ItemPtr block, get_block(*segment, table, index, count_max, access));
     const Offset block_end =
         index + 1 < blocks.size() ? blocks[index + 1].first_offset : kUnlimited;
     const BlockBounds bounds{limit, std::min(block_end, segment->end_offset), local_start_};
     ONCELOG_TRY_ASSIGN(read, add_block(block->block, table->table, request, bounds, builder));
     if (read.next_offset >= std::min(bounds.end, local_start_))
       services_.cache().release({segment->name, index});
-    if (read.next_offset > request.offset) read_ahead(*segment, table, index);
+    if (read.next_offset > request.offset && bounds.end < end_offset)
+      read_ahead(*segment, table, index);
   }
   FetchPage page = builder.finish();
   page.next_offset = read.next_offset;
