@@ -40,9 +40,9 @@ void append_built(Log& log, Shard& shard, Result<Buffer> batch, const AppendOpti
 }
 
 /// Fetches pages that begin small and double, so that a short read needs little memory.
-class FetchedBatches final : public BatchSource {
+class OpenLogBatches final : public BatchSource {
  public:
-  FetchedBatches(const Log& log, Isolation isolation, Offset start, Offset end)
+  OpenLogBatches(const Log& log, Isolation isolation, Offset start, Offset end)
       : BatchSource(start, end), log_(log), isolation_(isolation) {}
 
   Result<Offset> scan(Offset from, Offset to, const VisitBatch& visit) override {
@@ -121,7 +121,7 @@ Result<Offset> Log::read(const RecordReadOptions& options, const RecordVisitor& 
   };
   for (;;) {
     const Offset start = offsets().log_start;
-    FetchedBatches batches(*this, options.isolation, start,
+    OpenLogBatches batches(*this, options.isolation, start,
                            limit_of(options.isolation, core_->view().offsets()));
     Result<Offset> next = read_selected(batches, options, note_visit);
     const bool has_lost_start = !next.ok() && next.error().code == ErrorCode::kOffsetOutOfRange &&
