@@ -285,7 +285,7 @@ Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
   ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, find_settings(name));
-  return stored ? options_in_force(*stored, SettingsUser::kLibrary) : LogOptions();
+  return stored ? stored_options_of(*stored) : LogOptions();
 }
 
 LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
