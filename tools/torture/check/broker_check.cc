@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/kafka/stored_segments.h"
 
 namespace oncelog::torture {
@@ -68,14 +69,17 @@ class Comparison {
       if (in_order()) add_violation(Invariant::kBrokerLoses, "refuses the log: " + view_.refused);
       return;
     }
-    if (view_.log_start < log_.log_start && view_.log_start != log_.restarting) {
-      add_violation(Invariant::kWatermarkBack,
-                    "begins the log at offset " + std::to_string(view_.log_start) +
-                        ", log start was " + std::to_string(log_.log_start));
-    }
     if (!compare_batches()) return;
     checks.count(Invariant::kBrokerShowsAborted);
     compare_shown();
+  }
+
+  void compare_start() {
+    if (!view_.loaded || !view_.refused.empty()) return;
+    if (view_.log_start >= log_.log_start || view_.log_start == log_.restarting) return;
+    add_violation(Invariant::kWatermarkBack,
+                  "begins the log at offset " + std::to_string(view_.log_start) +
+                      ", log start was " + std::to_string(log_.log_start));
   }
 
  private:
@@ -216,9 +220,12 @@ std::vector<Violation> BrokerCheck::run(FileSystem& files,
       continue;
     }
     const kafka::LoaderConfig& config = options.configs.at(std::min(n, options.configs.size() - 1));
-    Comparison(number, view_of(partition_, data_dir_files.at(place), config, name), history,
-               options.crash, replay_, out)
-        .run(checks);
+    Comparison comparison(number, view_of(partition_, data_dir_files.at(place), config, name),
+                          history, options.crash, replay_, out);
+    // Kafka's file gets a deletion by the time that Kafka can start.
+    if (kafka::has_loader() && !kafka::keeps_kafka_out(files, data_dirs))
+      comparison.compare_start();
+    comparison.run(checks);
   }
   return out;
 }

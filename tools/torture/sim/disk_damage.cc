@@ -8,6 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/partition_directory.h"
+#include "oncelog/sim.h"
+
+#include "recovery/plan/recover.h"
 #include "storage/base/endian.h"
 
 namespace oncelog::torture {
@@ -54,6 +58,17 @@ std::vector<std::string> files_of(const SimDisk& disk, Predicate predicate) {
     if (predicate(path)) files.push_back(std::move(path));
   }
   return files;
+}
+
+/// Such a sidecar cannot be derived from any other file.
+bool has_only_record_of_start(const SimDisk& disk, const std::string& sidecar) {
+  SimIo io(disk.clone());
+  const auto partition = find_partition(io.files(), sidecar.substr(0, sidecar.rfind('/')));
+  if (!partition.ok() || !partition->name) return false;
+  std::vector<std::string> notes;
+  return partition->checkpoints.log_start !=
+         read_checkpointed_state(io.files(), partition->data_dir, *partition->name, notes)
+             .log_start;
 }
 
 /// The logs, as bits, that have started a segment while an earlier one has unsynced bytes.
@@ -240,6 +255,7 @@ std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk& before_cras
                                        : random.below(files.size()) < count;
     if (!chosen) continue;
     if (is_sidecar && (logs_rolled_without_sync(before_crash) & log_of(path)) != 0) continue;
+    if (is_sidecar && has_only_record_of_start(disk, path)) continue;
     Result<Bytes> bytes = disk.read_file(path);
     const std::uint64_t dice = old_sidecars ? 1 : random.below(4);
     const Result<Bytes> old = earlier == nullptr ? bytes : earlier->read_file(path);
