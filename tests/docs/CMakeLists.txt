@@ -33,6 +33,32 @@ target_link_libraries(oncelog_readme_tests PRIVATE oncelog_sim)
 target_compile_definitions(oncelog_readme_tests PRIVATE
   ONCELOG_README_LEDGER="$<TARGET_FILE:oncelog_readme_ledger>")
 add_dependencies(oncelog_readme_tests oncelog_readme_ledger)
+add_executable(oncelog_readme_hello ${PROJECT_SOURCE_DIR}/docs/examples/hello.cc)
+add_executable(oncelog_event_store_example ${PROJECT_SOURCE_DIR}/docs/examples/event_store/main.cc)
+target_include_directories(oncelog_event_store_example PRIVATE
+  ${PROJECT_SOURCE_DIR}/docs/examples/event_store)
+foreach(example IN ITEMS oncelog_readme_hello oncelog_event_store_example)
+  set_target_properties(${example} PROPERTIES CXX_STANDARD 20)
+  target_link_libraries(${example} PRIVATE oncelog oncelog_build_flags)
+endforeach()
+add_library(oncelog_event_store_rig STATIC event_store_rig.cc)
+target_include_directories(oncelog_event_store_rig PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(oncelog_event_store_rig PRIVATE oncelog_build_flags)
+target_compile_definitions(oncelog_event_store_rig PRIVATE
+  ONCELOG_EVENT_STORE="$<TARGET_FILE:oncelog_event_store_example>")
+add_executable(oncelog_event_store_driver event_store_driver.cc)
+target_link_libraries(oncelog_event_store_driver PRIVATE oncelog_event_store_rig oncelog_build_flags)
+add_dependencies(oncelog_event_store_driver oncelog_event_store_example)
+target_sources(oncelog_readme_tests PRIVATE event_store_test.cc)
+target_link_libraries(oncelog_readme_tests PRIVATE oncelog_event_store_rig)
+target_compile_definitions(oncelog_readme_tests PRIVATE
+  ONCELOG_README_HELLO="$<TARGET_FILE:oncelog_readme_hello>")
+add_dependencies(oncelog_readme_tests oncelog_readme_hello oncelog_event_store_driver)
+# LeakSanitizer cannot run under the crash tester's ptrace.
+if(NOT ONCELOG_SANITIZE)
+  target_compile_definitions(oncelog_readme_tests PRIVATE
+    ONCELOG_EVENT_STORE_DRIVER="$<TARGET_FILE:oncelog_event_store_driver>")
+endif()
 # The installation tests build these examples. The targets give the linter their flags.
 add_executable(oncelog_simulator_example EXCLUDE_FROM_ALL
   ${PROJECT_SOURCE_DIR}/docs/examples/simulator.cc)
