@@ -403,8 +403,9 @@ bool ProducerCore::commit_in_one_message(std::vector<PendingBatch>& batches) {
   const Result<std::vector<GroupOffset>> positions =
       input_ == nullptr ? std::vector<GroupOffset>() : input_->claim(writer_);
   if (!positions.ok() || (positions->empty() && accumulator_.open().empty())) return false;
-  SmallTransaction transaction(store().shard(), session_.producer(),
-                               accumulator_.open().size() + (positions->empty() ? 0 : 1));
+  Shard& control = store().shard();
+  FirstBatches first(control, accumulator_.open().size() + (positions->empty() ? 0 : 1));
+  SmallTransaction transaction(control, first, session_.producer());
   std::optional<OffsetsAppend> offsets;
   Result<OffsetsAppend::Batch> encoded = OffsetsAppend::Batch();
   if (!positions->empty()) {
@@ -416,16 +417,19 @@ bool ProducerCore::commit_in_one_message(std::vector<PendingBatch>& batches) {
     offsets.emplace(encoded->log, input_->group(), *positions);
   }
   batches = accumulator_.close(accumulator_.open());
-  const auto add = [&](PendingBatch& batch) {
-    LogAppend append = sender_.prepare_append(batch);
-    return transaction.add(append.log, std::move(append.bytes), AppendOrigin::kClient,
-                           append.checks_timestamps);
+  const auto add = [&](LogAppend append) {
+    return append.log != nullptr && &append.log->shard() == &control &&
+           first
+               .add(append.log, std::move(append.bytes), {.origin = append.options.origin},
+                    append.checks_timestamps)
+               .ok();
   };
-  if (std::ranges::all_of(batches, add) &&
+  const auto add_batch = [&](PendingBatch& batch) { return add(sender_.prepare_append(batch)); };
+  if (std::ranges::all_of(batches, add_batch) &&
       (!offsets ||
-       transaction.add(offsets->log(), std::move(encoded->bytes), AppendOrigin::kCoordinator))) {
+       add({offsets->log(), std::move(encoded->bytes), {.origin = AppendOrigin::kCoordinator}}))) {
     // It fails only inside a callback, and the transaction has then not begun.
-    static_cast<void>(store().shard().run_blocking(
+    static_cast<void>(control.run_blocking(
         [&](Shard::Waiter& waiter) { coordinator().commit(transaction, waiter); }));
   }
   if (transaction.outcome() != SmallTransaction::Outcome::kCommitted) {

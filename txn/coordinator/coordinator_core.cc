@@ -47,7 +47,8 @@ CoordinatorCore::CoordinatorCore(StoreCore& store, const CoordinatorOptions& opt
       led_(std::make_shared<LedPartitions>(store, kTransactionLogTopic, options.partitions)),
       deadlines_(std::make_shared<CallDeadlines>(store.shard(), context_.timeout_ms)),
       producer_ids_([this](ProducerId end, const Then& then) { save_producer_ids(end, then); }),
-      orphans_(context_) {}
+      orphans_(context_),
+      atomic_ids_(context_, [this](const std::string& id) { return coordinator_of(id); }) {}
 
 Status CoordinatorCore::open_state_logs() {
   ProducerId last_producer_id = kNoProducerId;
@@ -56,6 +57,8 @@ Status CoordinatorCore::open_state_logs() {
     const Partition partition = PartitionCoordinator::create(
         context_, std::make_shared<LeaderLog>(log), options_.partitions);
     ONCELOG_TRY(partition->read_after_restart());
+    for (auto& [id, txn] : partition->table().all())
+      txn.is_abandoned = id.starts_with(kAtomicIdPrefix);  // no call outlives its coordinator
     last_producer_id = std::max(last_producer_id, partition->last_producer_id());
     state_logs_[static_cast<std::size_t>(log->name().partition)] = log;
     led_->add(log->name().partition, partition);
@@ -75,7 +78,10 @@ void CoordinatorCore::start(const Done& done) {
   running_ = true;
   // Steps that fail here are retried periodically.
   const auto orphans = std::make_shared<Pass>([this, done](const Result<std::size_t>&) {
-    abort_timed_out([done](const Result<std::size_t>&) { done({}); });
+    // The request that has listed the last orphan still holds its id, which the sweep would skip.
+    store_.shard().at_round_end(work_.keep_alive(), [this, done] {
+      abort_timed_out([done](const Result<std::size_t>&) { done({}); });
+    });
   });
   const auto decided = std::make_shared<Pass>([this, orphans](const Result<std::size_t>&) {
     orphans_.resolve_all(orphans);
@@ -87,19 +93,21 @@ void CoordinatorCore::start(const Done& done) {
 }
 
 void CoordinatorCore::stop(Done done) {
-  running_ = false;
   is_stopping_ = true;
-  led_->unload_all();
-  if (cluster_) cluster_->stop(check_running().error());
-  work_.when_idle([this, done = std::move(done)] {
-    store_.unwatch(*this);  // another coordinator may open now
-    done({});
+  atomic_ids_.close([this, done = std::move(done)] {
+    running_ = false;
+    led_->unload_all();
+    if (cluster_) cluster_->stop(check_running().error());
+    work_.when_idle([this, done] {
+      store_.unwatch(*this);  // another coordinator may open now
+      done({});
+    });
   });
 }
 
 void CoordinatorCore::wait_for_end(Done done) {
   if (!is_stopping_) return done({});
-  work_.when_idle([done = std::move(done)] { done({}); });
+  atomic_ids_.close([this, done = std::move(done)] { work_.when_idle([done] { done({}); }); });
 }
 
 Status CoordinatorCore::check_running() const {
@@ -178,6 +186,11 @@ void CoordinatorCore::init_producer(const InitProducer& request,
                                 const Result<ProducerId>& id) {
       reply(id.ok() ? Result<ProducerIdentity>(ProducerIdentity{*id, 0}) : id.error());
     });
+  }
+  if (request.transactional_id->starts_with(kAtomicIdPrefix)) {
+    return done(make_error(
+        ErrorCode::kInvalidArgument,
+        "transactional id \"" + *request.transactional_id + "\" is reserved for atomic appends"));
   }
   if (!mode.two_phase && (request.timeout_ms < 1 || request.timeout_ms > options_.timeout_max_ms)) {
     done(make_error(ErrorCode::kInvalidTransactionTimeout,
@@ -290,7 +303,7 @@ void CoordinatorCore::commit(SmallTransaction& transaction, Shard::Waiter& waite
   const Result<Partition> partition = coordinator_of(transaction.producer().transactional_id);
   // A journal orders nothing on other replicas.
   if (!partition.ok() || cluster_) return waiter.finish();
-  transaction.commit(**partition, waiter);
+  transaction.commit(**partition, [&waiter] { waiter.finish(); });
 }
 
 void CoordinatorCore::force_abort(const std::string& transactional_id, const Done& done) {

@@ -22,10 +22,13 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/transaction_coordinator.h"
 
+#include "txn/coordinator/atomic_call.h"
+#include "txn/coordinator/atomic_ids.h"
 #include "txn/coordinator/cluster_partitions.h"
 #include "txn/coordinator/coordinator_context.h"
 #include "txn/coordinator/local_partitions.h"
@@ -56,7 +59,8 @@ class CoordinatorCore final : public StoreWatcher,
   /// Completes decided transactions and aborts those that timed out. Calls `done` when each of them
   /// is complete or blocked.
   void start(const Done& done);
-  /// Fails the waiting requests, and calls `done` once no write or sync is in flight.
+  /// Completes the atomic appends, then fails the waiting requests, and calls `done` once no write
+  /// or sync is in flight.
   void stop(Done done);
 
   void load(const LedPartition& led, const Done& done);
@@ -82,6 +86,10 @@ class CoordinatorCore final : public StoreWatcher,
            const ResultCallback<TransactionEnd>& done,
            const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   void commit(SmallTransaction& transaction, Shard::Waiter& waiter);
+  /// REQUIRES: there is no replication.
+  void append_atomically(AtomicCall& call, AtomicCall::Reply reply) {
+    call.start(context_, atomic_ids_, std::move(reply));
+  }
   void force_abort(const std::string& transactional_id, const Done& done);
   Result<TxnMetadata*> find(const std::string& transactional_id) const;
   Result<TransactionInfo> describe(const std::string& transactional_id) const;
@@ -134,6 +142,7 @@ class CoordinatorCore final : public StoreWatcher,
   LogCores state_logs_;
   ProducerIds producer_ids_;
   Orphans orphans_;
+  AtomicIds atomic_ids_;
   std::vector<WatchedLog> uninspected_;  // until `start`
   std::int32_t offsets_partitions_ = 0;  // cached by `offsets_partition_count`
 };

@@ -50,12 +50,15 @@ void append_marker(const std::shared_ptr<LogCore>& log, const MarkerRequest& req
   // A store has one coordinator, so a higher coordinator epoch was imported with the partition.
   const EndTxnMarker marker{commit ? ControlType::kCommit : ControlType::kAbort,
                             std::max(request.coordinator_epoch, known.coordinator_epoch)};
-  auto appended = [log, id = request.producer.id, done = std::move(done)](const Status& marked) {
+  auto appended = [log, id = request.producer.id, receipt = request.receipt,
+                   done = std::move(done)](const Result<AppendResult>& stored) {
+    if (stored.ok() && receipt) receipt->on_marker(log->name(), stored->last_offset + 1);
+    const Status marked = stored.status();
     if (marked.ok() || !is_stale_marker(marked.error())) return done(marked);
     log->route().post([log, id, marked, done] { confirm_stale_marker(log, id, marked, done); });
   };
-  ShardAppend::start(*log, make_end_txn_marker(request.producer, marker, request.now_ms),
-                     std::move(appended), AppendSync::kNow);
+  ShardAppend::start_for_result(*log, make_end_txn_marker(request.producer, marker, request.now_ms),
+                                std::move(appended), AppendSync::kNow);
 }
 
 }  // namespace

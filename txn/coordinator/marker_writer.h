@@ -8,6 +8,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/types.h"
 
+#include "txn/coordinator/commit_receipt.h"
 #include "txn/log/log_core.h"
 #include "txn/log/shard_append.h"
 
@@ -18,8 +19,9 @@ struct MarkerRequest {
   bool commit = false;
   CoordinatorEpoch coordinator_epoch = 0;
   TimestampMs now_ms = kNoTimestamp;
-  std::vector<ProducerIdentity> interrupted = {};  ///< of the transactional id's record
-  int transaction_version = 1;                     ///< used only by `ClusterPartitions`
+  std::vector<ProducerIdentity> interrupted = {};    ///< of the transactional id's record
+  int transaction_version = 1;                       ///< used only by `ClusterPartitions`
+  std::shared_ptr<CommitReceipt> receipt = nullptr;  ///< optional; gets the marker's offset
 };
 
 /// Succeeds if the marker is durable, or if the producer has no transaction that it would end.

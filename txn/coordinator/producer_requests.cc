@@ -242,6 +242,21 @@ bool ProducerRequests::add_without_record(const TransactionalProducer& producer,
   return true;
 }
 
+void ProducerRequests::keep_partitions(const TransactionalProducer& producer,
+                                       const std::vector<TopicPartition>& kept) {
+  const Result<TxnMetadata*> found =
+      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!found.ok()) return;
+  TxnMetadata& txn = **found;
+  if (txn.change || txn.record.state != TransactionState::kOngoing ||
+      !check_writer(txn.record, producer).ok())
+    return;
+  TxnLogValue emptied = txn.record;
+  emptied.topics.emplace();
+  table_.set_record(
+      txn, with_partitions(emptied, kept, producer.transaction_version, context_.now_ms()));
+}
+
 void ProducerRequests::prepare(const TransactionalProducer& producer, const Done& done) {
   const Result<TxnMetadata*> found =
       table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);

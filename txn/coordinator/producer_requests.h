@@ -70,6 +70,10 @@ class ProducerRequests {
   bool add_without_record(const TransactionalProducer& producer, const LogCores& logs,
                           const std::vector<TopicPartition>& partitions,
                           std::int64_t entries_bytes);
+  /// Leaves only `kept` in the list of the producer's open transaction, if it has one, in memory.
+  /// REQUIRES: the others have no batch of it, and the producer aborts next.
+  void keep_partitions(const TransactionalProducer& producer,
+                       const std::vector<TopicPartition>& kept);
   /// Sets the guard of each write. With version 2, one record adds all their partitions. The calls
   /// for one transactional id complete in order, also those without writes.
   void begin_writes(WritesToVerify request, WritesVerified done);

@@ -1,41 +1,16 @@
 // Appends the batches of a small transaction, and decides it in the same message.
 #include "txn/coordinator/small_transaction.h"
 
-#include <utility>
-
-#include "storage/journal/journal_format.h"
-
 namespace oncelog {
 
-SmallTransaction::SmallTransaction(Shard& control, TransactionalProducer producer,
-                                   std::size_t batches)
-    : control_(control), producer_(std::move(producer)), appends_(batches) {
-  logs_.reserve(batches);
-  partitions_.reserve(batches);
-}
-
-bool SmallTransaction::add(const std::shared_ptr<LogCore>& log, Buffer batch, AppendOrigin origin,
-                           bool checks_timestamps) {
-  if (log == nullptr || &log->shard() != &control_) return false;
-  Append& append = appends_.at(logs_.size());
-  append.transaction = this;
-  append.options.origin = origin;
-  append.checks_timestamps = checks_timestamps;
-  append.may_wait = append.defer_sync = true;
-  if (!log->validate(std::move(batch), append).ok()) return false;
-  logs_.push_back(log);
-  partitions_.push_back(log->name());
-  entries_bytes_ +=
-      std::int64_t{kJournalEntryBytes} + std::ssize(log->name().topic) + std::ssize(append.bytes);
-  return true;
-}
-
-void SmallTransaction::commit(PartitionCoordinator& coordinator, Shard::Waiter& waiter) {
+void SmallTransaction::commit(PartitionCoordinator& coordinator, std::function<void()> done) {
   if (!start_verifications() ||
-      !coordinator.requests().add_without_record(producer_, logs_, partitions_, entries_bytes_))
-    return waiter.finish();
-  waiter_ = &waiter;
-  steps_left_ = appends_.size() + 1;
+      !coordinator.requests().add_without_record(producer_, batches_.logs(), batches_.partitions(),
+                                                 batches_.entries_bytes()))
+    return done();
+  done_ = std::move(done);
+  steps_left_ = batches_.size() + 1;
+  batches_.set_listener([this] { finish_one(); });
   outcome_ = Outcome::kUndecided;
   if (stage_batches(coordinator.writer().log())) return decide(coordinator);
   store_partitions(coordinator);
@@ -44,26 +19,21 @@ void SmallTransaction::commit(PartitionCoordinator& coordinator, Shard::Waiter& 
 }
 
 bool SmallTransaction::start_verifications() {
-  for (std::size_t i = 0; i < logs_.size(); ++i) {
-    if (!logs_[i]->route().is_here()) return false;
-    const Result<VerificationToken> guard = logs_[i]->start_verification(
-        producer_.identity.id, producer_.identity.epoch, 0, producer_.transaction_version);
-    if (!guard.ok()) return false;
-    appends_[i].options.guard = *guard;
+  for (std::size_t i = 0; i < batches_.size(); ++i) {
+    if (!batches_.logs()[i]->route().is_here() || !batches_.start_verification(i, producer_).ok())
+      return false;
   }
   return true;
 }
 
-/// Returns whether every batch is in the next frame. An append completes only after its log's
-/// earlier ones, so the end of the log shows whether it was accepted.
+/// Returns whether every batch is in the next frame.
 bool SmallTransaction::stage_batches(LogCore& state_log) {
   bool is_accepted = true;
-  for (std::size_t i = 0; i < logs_.size(); ++i) {
-    const Offset end = logs_[i]->accepted_end();
-    logs_[i]->append(appends_[i]);
-    is_accepted = is_accepted && logs_[i]->accepted_end() > end;
+  for (std::size_t i = 0; i < batches_.size(); ++i) {
+    batches_.append(i);
+    is_accepted = is_accepted && batches_.is_accepted(i);
   }
-  return share_journal(state_log, logs_) && is_accepted;
+  return share_journal(state_log, batches_.logs()) && is_accepted;
 }
 
 void SmallTransaction::decide(PartitionCoordinator& coordinator) {
@@ -76,22 +46,17 @@ void SmallTransaction::decide(PartitionCoordinator& coordinator) {
     finish_one();
   };
   coordinator.ender().end(producer_, {.commit = true, .until_complete = true}, on_ended,
-                          std::make_shared<UnsyncedCommit>());
+                          std::make_shared<UnsyncedCommit>(), receipt_);
 }
 
 /// If this fails, the producer's next request meets the same error, and reports or retries it.
 void SmallTransaction::store_partitions(PartitionCoordinator& coordinator) {
   coordinator.requests().add_partitions(
-      producer_, partitions_, [this](const Status&) { finish_one(); }, AppendSync::kNow);
-}
-
-void SmallTransaction::Append::complete(Result<AppendResult> appended) {
-  outcome = std::move(appended);
-  transaction->control_.dispatch([owner = transaction] { owner->finish_one(); });
+      producer_, batches_.partitions(), [this](const Status&) { finish_one(); }, AppendSync::kNow);
 }
 
 void SmallTransaction::finish_one() {
-  if (--steps_left_ == 0) waiter_->finish();
+  if (--steps_left_ == 0) done_();
 }
 
 }  // namespace oncelog

@@ -15,24 +15,23 @@
 //   1  Before anything is appended, room for the batches and one coordinator record is checked. If
 //      it is lacking, or the transaction log must roll, nothing changes (kNotBegun).
 //   2  If a log refuses its batch or does not stage it, that room takes the `Ongoing` record, and
-//      the producer continues as usual with what each log has accepted (kUndecided).
+//      the caller continues as usual with what each log has accepted (kUndecided).
 //   3  Otherwise the room takes the decision. If that fails, the `Ongoing` record follows it.
 //
-// LIFETIME  on the stack of the producer, which is blocked until `commit` has finished its waiter.
-// THREADS  `commit` on the control shard's driver; the rest on the producer's thread.
+// LIFETIME  it and its batches must exist until `commit` has called `done`.
+// THREADS  `commit` on the control shard's driver. The caller reads the outcome after `done`.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
-#include <optional>
-#include <vector>
+#include <utility>
 
 #include "oncelog/transaction_coordinator.h"
 
+#include "txn/coordinator/first_batches.h"
 #include "txn/coordinator/partition_coordinator.h"
-#include "txn/log/append/append_op.h"
-#include "txn/log/journal_order.h"
 
 namespace oncelog {
 
@@ -48,30 +47,25 @@ class SmallTransaction {
     kCommitted,
   };
 
-  /// `batches` is the number of calls of `add` that follow.
-  SmallTransaction(Shard& control, TransactionalProducer producer, std::size_t batches);
+  /// `receipt` is optional.
+  SmallTransaction(Shard& control, FirstBatches& batches, TransactionalProducer producer,
+                   std::shared_ptr<CommitReceipt> receipt = nullptr)
+      : control_(control),
+        batches_(batches),
+        producer_(std::move(producer)),
+        receipt_(std::move(receipt)) {}
 
   const TransactionalProducer& producer() const { return producer_; }
-  /// Validates the first batch of the transaction for `log`, which may be null. Returns false if
-  /// the transaction has to take the usual steps.
-  bool add(const std::shared_ptr<LogCore>& log, Buffer batch, AppendOrigin origin,
-           bool checks_timestamps = true);
-  void commit(PartitionCoordinator& coordinator, Shard::Waiter& waiter);
+  /// Calls `done` once, perhaps before it returns.
+  void commit(PartitionCoordinator& coordinator, std::function<void()> done);
 
   Outcome outcome() const { return outcome_; }
-  /// By the order of `add`. REQUIRES: the outcome is not kNotBegun.
-  const Result<AppendResult>& result(std::size_t i) const { return *appends_[i].outcome; }
+  /// By the order of the batches. REQUIRES: the outcome is not kNotBegun.
+  const Result<AppendResult>& result(std::size_t i) const { return batches_.result(i); }
   /// REQUIRES: the outcome is kCommitted.
   const ProducerIdentity& next_identity() const { return next_identity_; }
 
  private:
-  struct Append final : AppendOp {
-    void complete(Result<AppendResult> appended) override;
-
-    SmallTransaction* transaction = nullptr;
-    std::optional<Result<AppendResult>> outcome;
-  };
-
   bool start_verifications();
   bool stage_batches(LogCore& state_log);
   void decide(PartitionCoordinator& coordinator);
@@ -79,14 +73,12 @@ class SmallTransaction {
   void finish_one();
 
   Shard& control_;
+  FirstBatches& batches_;
   const TransactionalProducer producer_;
-  std::vector<Append> appends_;
-  LogCores logs_;
-  std::vector<TopicPartition> partitions_;
-  std::int64_t entries_bytes_ = 0;  // of the batches in a frame
+  const std::shared_ptr<CommitReceipt> receipt_;
   Outcome outcome_ = Outcome::kNotBegun;
   ProducerIdentity next_identity_;
-  Shard::Waiter* waiter_ = nullptr;
+  std::function<void()> done_;
   std::size_t steps_left_ = 0;  // the appends, and the coordinator's request
 };
 

@@ -23,14 +23,15 @@ namespace oncelog {
 
 void TransactionEnder::end(const TransactionalProducer& producer, const EndTransaction& how,
                            const ResultCallback<TransactionEnd>& done,
-                           const std::shared_ptr<UnsyncedCommit>& unsynced) {
+                           const std::shared_ptr<UnsyncedCommit>& unsynced,
+                           const std::shared_ptr<CommitReceipt>& receipt) {
   const Result<TxnMetadata*> found =
       table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
   if (!found.ok()) return writer_.refuse(producer, found.error(), done);
   TxnMetadata& txn = **found;
   if (txn.change) {
     table_.retry_later(
-        txn, [this, producer, how, done, unsynced] { end(producer, how, done, unsynced); }, done);
+        txn, [=, this] { end(producer, how, done, unsynced, receipt); }, done);
     return;
   }
   const Result<EndStep> step = decide_end(txn.record, producer, how.commit);
@@ -74,6 +75,7 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
   decision.transaction_version = producer.transaction_version;
   table_.begin_change(txn);
   txn.change->unsynced = unsynced;
+  txn.change->receipt = receipt;
   // An unsynced commit is decided only if one journal has all batches ahead of the decision.
   if (!how.commit || unsynced) return make_decision(txn, decision, std::move(decided));
   sync_written_logs(txn, [this, &txn, decision, decided](const Status& synced) {
@@ -183,13 +185,14 @@ LogCores TransactionEnder::logs_on_one_shard(const TxnMetadata& txn) const {
   return logs;
 }
 
-MarkerRequest TransactionEnder::marker_of(const TxnLogValue& record) const {
+MarkerRequest TransactionEnder::marker_of(const TxnLogValue& record, const Change& change) const {
   return {.producer = identity_of(record),
           .commit = record.state == TransactionState::kPrepareCommit,
           .coordinator_epoch = writer_.coordinator_epoch(),
           .now_ms = context_.now_ms(),
           .interrupted = record.interrupted,
-          .transaction_version = record.client_transaction_version >= 2 ? 2 : 1};
+          .transaction_version = record.client_transaction_version >= 2 ? 2 : 1,
+          .receipt = change.receipt};
 }
 
 /// `decided` runs when the decision is committed. REQUIRES: a change is in progress.
@@ -201,14 +204,16 @@ void TransactionEnder::decide(TxnMetadata& txn, const Decision& decision, Then d
   }
   TxnLogValue value = prepared(txn.record, decision, context_.now_ms());
   const auto write = std::make_shared<DecisionWrite>(
-      DecisionWrite{writer_.encode(txn.transactional_id, value), marker_of(value), std::move(logs),
-                    txn.change->unsynced});
+      DecisionWrite{writer_.encode(txn.transactional_id, value), marker_of(value, *txn.change),
+                    std::move(logs), txn.change->unsynced});
   auto on_stored = [this, &txn, record = std::move(value), write,
                     decided = std::move(decided)](const Status& stored) mutable {
     if (stored.ok()) {
       table_.set_record(txn, std::move(record));
       txn.unsynced = false;
     }
+    const bool is_refused = write->unsynced && write->unsynced->needs_sync;
+    if (txn.change->receipt && !is_refused) txn.change->receipt->on_decision(stored.ok());
     decided(stored);
     if (!stored.ok()) return table_.end_change(txn);
     txn.change->unmarked = write->unmarked ? *write->unmarked : partitions_of(txn.record);
@@ -227,7 +232,7 @@ void TransactionEnder::complete(TxnMetadata& txn) {
     std::erase(blocked_, &txn);
   }
   if (change.is_inherited) return repeat_decision(txn);
-  const MarkerRequest marker = marker_of(txn.record);
+  const MarkerRequest marker = marker_of(txn.record, change);
   change.writes_in_flight = change.unmarked.size() + 1;  // one for this loop
   for (const TopicPartition& partition : std::exchange(change.unmarked, {})) {
     Then marked = [this, &txn, &change, partition](const Status& status) {

@@ -22,7 +22,8 @@ class TransactionEnder {
 
   void end(const TransactionalProducer& producer, const EndTransaction& how,
            const ResultCallback<TransactionEnd>& done,
-           const std::shared_ptr<UnsyncedCommit>& unsynced);
+           const std::shared_ptr<UnsyncedCommit>& unsynced,
+           const std::shared_ptr<CommitReceipt>& receipt = nullptr);
   void force_abort(const std::string& transactional_id, const Done& done);
   /// Aborts the open transaction without a request from its producer, and fences that producer.
   void fence_and_abort(TxnMetadata& txn, const Then& decided);
@@ -39,7 +40,7 @@ class TransactionEnder {
   void make_decision(TxnMetadata& txn, const Decision& decision, Then unbounded);
   void decide(TxnMetadata& txn, const Decision& decision, Then decided);
   LogCores logs_on_one_shard(const TxnMetadata& txn) const;
-  MarkerRequest marker_of(const TxnLogValue& record) const;
+  MarkerRequest marker_of(const TxnLogValue& record, const Change& change) const;
   void repeat_decision(TxnMetadata& txn);
   void on_markers_done(TxnMetadata& txn);
   Error blocked_error(const TxnMetadata& txn) const;

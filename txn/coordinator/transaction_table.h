@@ -23,6 +23,7 @@
 
 namespace oncelog {
 
+class CommitReceipt;
 struct UnsyncedCommit;
 
 /// An operation in progress on a transactional id. Other requests for the id wait until it ends.
@@ -32,6 +33,7 @@ struct Change {
   std::size_t position = 0;  ///< in the table's list of changes
 
   std::shared_ptr<UnsyncedCommit> unsynced;  ///< of the commit that is being decided, if any
+  std::shared_ptr<CommitReceipt> receipt;    ///< if the commit's caller has asked for one
 
   // Used from the decision until the transaction is complete.
   std::vector<TopicPartition> unmarked;  ///< partitions with no marker written or in flight

@@ -127,11 +127,15 @@ Status LogCore::install(LoadedLog loaded) {
 Status LogCore::validate(Buffer&& bytes, AppendOp& op) {
   op.bytes = std::move(bytes);
   const ValidationRules rules = validation_rules_for(op, hot_, shard().metrics().clock());
+  const bool is_plain = has_plain_bytes(op);
   Status valid = hot_.is_internal_topic && op.options.origin == AppendOrigin::kClient
                      ? validate_internal(op, rules, name(), internal_partitions_)
                      : validate_or_defer(op, rules);
-  if (!valid.ok()) note_refusal(op, valid.error());
-  return valid;
+  if (valid.ok()) return valid;
+  note_refusal(op, valid.error());
+  // A broker passes the message on to its clients.
+  if (!is_plain || env_.settings_user == SettingsUser::kBroker) return valid;
+  return plain_bytes_error(std::move(valid).error());
 }
 
 void LogCore::prefetch(const AppendOp& op, int step) {
@@ -302,8 +306,7 @@ LogPosition LogCore::accepted_position() const {
 }
 
 SegmentWriter* LogCore::stage_appends() {
-  const bool is_staged = hot_.is_clear() && preparer_.is_idle() && !appender_.has_waiting() &&
-                         writer_.segment_writer().stage_queued();
+  const bool is_staged = !has_unplaced_appends() && writer_.segment_writer().stage_queued();
   return is_staged ? &writer_.segment_writer() : nullptr;
 }
 

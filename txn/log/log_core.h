@@ -28,6 +28,7 @@
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
 #include "storage/base/cache_line.h"
+#include "txn/log/append/append_condition.h"
 #include "txn/log/append/append_op.h"
 #include "txn/log/append/append_preparer.h"
 #include "txn/log/append/appender.h"
@@ -191,6 +192,17 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// next frame, after other logs' entries of `others_bytes`.
   bool can_stage(std::int64_t bytes, std::int64_t others_bytes);
   Offset accepted_end() const { return writer_.ends().accepted_end(); }
+  /// Whether an append would have to wait for earlier ones, or for a reload, to get its offsets.
+  bool has_unplaced_appends() const {
+    return !hot_.is_clear() || !preparer_.is_idle() || appender_.has_waiting();
+  }
+  // See append_condition.h.
+  bool meets_condition(Offset expected) const {
+    return oncelog::meets_condition(writer_, expected);
+  }
+  void explain_unmet_condition(Offset expected, std::function<void(Error)> refuse) {
+    oncelog::explain_unmet_condition(writer_, metadata_, expected, std::move(refuse));
+  }
   void follow_journal() {
     segments_.withhold_unsynced();
     writer_.segment_writer().follow_journal();

@@ -4,6 +4,13 @@
 namespace oncelog {
 
 void ShardAppend::start(LogCore& log, Buffer bytes, Then then, AppendSync sync) {
+  start_for_result(
+      log, std::move(bytes),
+      [done = std::move(then)](const Result<AppendResult>& outcome) { done(outcome.status()); },
+      sync);
+}
+
+void ShardAppend::start_for_result(LogCore& log, Buffer bytes, ResultThen then, AppendSync sync) {
   auto append = std::make_unique<ShardAppend>(std::move(then));
   append->options.origin = AppendOrigin::kCoordinator;
   append->options.durability = Durability::kDurable;
@@ -19,7 +26,7 @@ void ShardAppend::start(LogCore& log, Buffer bytes, Then then, AppendSync sync) 
 
 void ShardAppend::complete(Result<AppendResult> outcome) {
   const std::unique_ptr<ShardAppend> self(this);
-  then_(outcome.status());
+  then_(outcome);
 }
 
 }  // namespace oncelog

@@ -22,16 +22,19 @@ enum class AppendSync : std::uint8_t {
 class ShardAppend final : public AppendOp {
  public:
   using Then = std::function<void(const Status&)>;
+  using ResultThen = std::function<void(const Result<AppendResult>&)>;
 
   /// Appends with coordinator origin, and waits if the append queue is full. `then` runs on the
   /// log's shard, during the acknowledgement. Only the driver of that shard may call this.
   static void start(LogCore& log, Buffer bytes, Then then, AppendSync sync);
+  /// The same, for a caller that needs the offsets.
+  static void start_for_result(LogCore& log, Buffer bytes, ResultThen then, AppendSync sync);
 
-  explicit ShardAppend(Then then) : then_(std::move(then)) {}
+  explicit ShardAppend(ResultThen then) : then_(std::move(then)) {}
   void complete(Result<AppendResult> outcome) override;
 
  private:
-  Then then_;
+  ResultThen then_;
 };
 
 }  // namespace oncelog

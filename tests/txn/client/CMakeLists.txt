@@ -4,6 +4,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/offset_log_test.cc
   ../offsets/offset_store_test.cc
   ../offsets/offset_table_test.cc
+  atomic_append_test.cc
   backend_test.cc
   changelog_size_test.cc
   client_limits_test.cc
@@ -15,6 +16,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   deferred_sync_test.cc
   delivery_callback_test.cc
   exactly_once_test.cc
+  expected_offset_test.cc
   group_progress_test.cc
   job_warnings_test.cc
   listed_settings_test.cc
@@ -48,3 +50,7 @@ oncelog_add_tests(oncelog_clients_sweep_tests crash
   ../coordinator/coordinator_sweep_test.cc)
 target_link_libraries(oncelog_clients_sweep_tests PRIVATE oncelog_test_support)
 oncelog_add_journal_runs(oncelog_clients_sweep_tests crash)
+
+# Writes the directory that AtomicAppendTest in tests/kafka gives to Kafka.
+add_executable(oncelog_atomic_writer atomic_writer.cc)
+target_link_libraries(oncelog_atomic_writer PRIVATE oncelog oncelog_build_flags)

@@ -204,13 +204,22 @@ plant(tools/broker/replication/rules/leader_state.cc
   for (const Follower& follower : followers_) {
     if (is_planted("watermark-skips-joiner") && !is_in_isr(node_of(follower))) continue;]])
 
-plant(txn/coordinator/small_transaction.cc
-  [[return share_journal(state_log, logs_) && is_accepted;]]
-  [[return (share_journal(state_log, logs_) && is_accepted) || is_planted("unstaged-batch-decided");]])
+plant(txn/coordinator/atomic_call.cc
+  [[const std::shared_ptr<LogCore>& log = batches_.logs()[i];]]
+  [[if (i > 0 && is_planted("atomic-batch-unsynced")) {
+      flushed({});
+      continue;
+    }
+    const std::shared_ptr<LogCore>& log = batches_.logs()[i];]])
 
 plant(txn/coordinator/small_transaction.cc
-  [[std::make_shared<UnsyncedCommit>());]]
-  [[is_planted("unstaged-batch-decided") ? nullptr : std::make_shared<UnsyncedCommit>());]])
+  [[return share_journal(state_log, batches_.logs()) && is_accepted;]]
+  [[return (share_journal(state_log, batches_.logs()) && is_accepted) ||
+         is_planted("unstaged-batch-decided");]])
+
+plant(txn/coordinator/small_transaction.cc
+  [[std::make_shared<UnsyncedCommit>()]]
+  [[is_planted("unstaged-batch-decided") ? nullptr : std::make_shared<UnsyncedCommit>()]])
 
 plant(txn/coordinator/transaction_ender.cc
   [[writer_.append_decision(write, std::move(on_stored));]]
@@ -236,6 +245,11 @@ plant(txn/coordinator/transaction_rules.cc
 plant(txn/coordinator/transaction_rules.cc
   [[if (record.timeout_ms == kTwoPhaseTimeoutMs) return false;]]
   [[if (record.timeout_ms == kTwoPhaseTimeoutMs && !is_planted("prepared-times-out")) return false;]])
+
+plant(txn/log/append/append_condition.cc
+  [[return writer.ends().accepted_end() == expected &&]]
+  [[const bool was_met = is_planted("condition-ignores-queue") && writer.acknowledged_end() == expected;
+  return (was_met || writer.ends().accepted_end() == expected) &&]])
 
 plant(txn/log/append/refused_sequences.cc
   [[if (!refused.has_producer() || refused.base_sequence < 0) return;]]

@@ -26,9 +26,10 @@ struct AppendOptions {
   /// append of over 256 KiB. Later appends, flushes, truncations and epoch changes of the log wait.
   bool validate_in_background = false;
   /// Append only if the log ends here, so that the first record gets this offset. The end counts
-  /// markers, aborted records and the appends that are accepted but not yet acknowledged. A
-  /// duplicate succeeds whatever the end is. Otherwise a mismatch fails with kOffsetConflict, once
-  /// the earlier appends have settled, and an undecided transaction in the log with kBusy.
+  /// markers, aborted records and the appends that are accepted but not yet acknowledged, so it is
+  /// not a count of events. A duplicate succeeds whatever the end is. Otherwise the append fails
+  /// with kBusy while a transaction is undecided in the log. A mismatch fails with kOffsetConflict
+  /// once the earlier appends have settled, and `Error::offset` is the end after those.
   ///
   /// Only a log's sole writer may pipeline such appends: if the first fails, another writer's
   /// records can make the second match.

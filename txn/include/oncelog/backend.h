@@ -64,8 +64,9 @@ struct Backend {
   /// records. So does one without stored settings, as Kafka writes it, because it may be compacted
   /// or a replica. Records are deleted only by a retention or compaction that was set explicitly.
   ///
-  /// Aborts the undecided transactions that a `Producer` left behind, unless they are prepared. If
-  /// a marker cannot be written, it reports a kWarning event and retries in the background.
+  /// Aborts the undecided transactions that a `Producer` or `append_atomically` left behind, unless
+  /// they are prepared. If a marker cannot be written, it reports a kWarning event and retries in
+  /// the background.
   ///
   /// Errors, after which nothing is open:
   /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects
@@ -85,16 +86,18 @@ struct Backend {
                                  std::function<void(const StoreEvent&)> listener = nullptr);
   /// Durably appends to several logs, so that readers with kReadCommitted see all the records or
   /// none, also after a crash. On disk it is a Kafka transaction, whose marker takes one more
-  /// offset in each log. The records are copied.
+  /// offset in each log. The records are copied. A later append can overtake a call in progress.
   ///
   /// Errors, after which no such reader sees any of the records:
   /// - kInvalidArgument: the list or an entry's `records` is empty, a log is null, listed twice or
-  ///   of another store, `coordinator` is null, or there is an expected offset and the logs are on
-  ///   different shards.
+  ///   of another store, `coordinator` is null or replicated, or there is an expected offset and
+  ///   the logs are on different shards.
+  /// - kInvalidTopic: a log belongs to an internal topic.
   /// - kOffsetConflict: `Error::path` is that log's directory, and `Error::offset` its end.
-  /// - The others of Log::append.
+  /// - The others of Log::append, also for the coordinator's own log.
   ///
-  /// With kOutcomeUnknown, the next `open` at the latest decides between all and none.
+  /// kOutcomeUnknown means that a write of the commit or of a marker has failed. The next `open` at
+  /// the latest then shows all the records or none.
   AtomicAppendResults append_atomically(const std::vector<AtomicAppend>& appends) const;
   /// Does not block, and is allowed in a callback. `done` runs as the callbacks of a Log do.
   void append_atomically(const std::vector<AtomicAppend>& appends,

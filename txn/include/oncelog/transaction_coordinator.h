@@ -199,7 +199,8 @@ class TransactionCoordinator {
   /// Errors:
   /// - kInvalidTransactionTimeout: `timeout_ms` is not in 1..timeout_max_ms.
   /// - kCoordinatorLoading: no producer id can be allocated now.
-  /// - kInvalidArgument: only one of the id and the epoch in `expected` is -1.
+  /// - kInvalidArgument: only one of the id and the epoch in `expected` is -1, or the transactional
+  ///   id starts with "oncelog.atomic-append-", which is reserved for Backend::append_atomically.
   void init_producer(const InitProducer& request,
                      std::function<void(Result<ProducerIdentity>)> done);
   Result<ProducerIdentity> init_producer(const InitProducer& request);
@@ -320,12 +321,15 @@ class TransactionCoordinator {
   /// the count.
   Result<std::size_t> expire_idle();
 
-  /// Fails waiting calls with kNotCoordinator and closes the state logs, except in a cluster.
-  /// Decided transactions are completed by the next `open`. Errors: those of Log::close.
+  /// Completes the calls of Backend::append_atomically, fails other waiting calls with
+  /// kNotCoordinator, and closes the state logs, except in a cluster. Decided transactions are
+  /// completed by the next `open`. Errors: those of Log::close.
   Status close();
 
  private:
+  class AtomicInput;
   class Production;
+  friend struct Backend;              // uses AtomicInput
   friend class CoordinatorCore;       // gives Producer access to `core_`
   std::shared_ptr<StoreCore> store_;  // owns the shard that runs `core_`
   std::shared_ptr<CoordinatorCore> core_;

@@ -14,11 +14,21 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
   return append.end <= (append.defer_sync ? watermarks.staged_end() : watermarks.written_end());
 }
 
+/// A callback may add to the list, so each entry is removed before it is called.
+void complete_up_to(Offset end, std::multimap<Offset, Done>& waiting) {
+  while (!waiting.empty() && waiting.begin()->first <= end) {
+    const Done done = std::move(waiting.begin()->second);
+    waiting.erase(waiting.begin());
+    done({});
+  }
+}
+
 }  // namespace
 
 void AckQueue::restart(Offset acked_end) {
   ONCELOG_ASSERT(flushes_.empty());
-  ONCELOG_ASSERT(!retries_ || (retries_->duplicates.empty() && retries_->awaiting_write.empty()));
+  ONCELOG_ASSERT(!retries_ || (retries_->duplicates.empty() && retries_->awaiting_write.empty() &&
+                               retries_->awaiting_ack.empty()));
   acked_end_ = acked_end;
 }
 
@@ -49,7 +59,7 @@ AckQueue::Retries& AckQueue::retries() {
 }
 
 void AckQueue::advance_retries(const Watermarks& watermarks, LocalStart start) {
-  auto& [duplicates, awaiting_write] = *retries_;
+  auto& [duplicates, awaiting_write, awaiting_ack] = *retries_;
   for (auto entry = duplicates.begin();
        entry != duplicates.end() && entry->first <= watermarks.staged_end();) {
     AppendOp& duplicate = *entry->second;
@@ -60,12 +70,8 @@ void AckQueue::advance_retries(const Watermarks& watermarks, LocalStart start) {
     entry = duplicates.erase(entry);
     acknowledge(duplicate, watermarks, start);
   }
-  // A callback may add to this list, so remove each entry before calling it.
-  while (!awaiting_write.empty() && awaiting_write.begin()->first <= watermarks.written_end()) {
-    const Done done = std::move(awaiting_write.begin()->second);
-    awaiting_write.erase(awaiting_write.begin());
-    done({});
-  }
+  complete_up_to(watermarks.written_end(), awaiting_write);
+  complete_up_to(acked_end_, awaiting_ack);
 }
 
 void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
@@ -89,13 +95,16 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
 
 void AckQueue::fail(AppendList& appends, const Error& error) {
   QueuedWrite* next = appends.take_all();
-  const auto [duplicates, awaiting_write] = retries_ ? std::exchange(*retries_, {}) : Retries{};
+  const auto [duplicates, awaiting_write, awaiting_ack] =
+      retries_ ? std::exchange(*retries_, {}) : Retries{};
   const std::vector<Flush> flushes = std::exchange(flushes_, {});
   while (next != nullptr)
     op_of(*std::exchange(next, next->next_write)).complete(error);
   for (const auto& [end, duplicate] : duplicates)
     duplicate->complete(error);
   for (const auto& [end, done] : awaiting_write)
+    done(error);
+  for (const auto& [end, done] : awaiting_ack)
     done(error);
   for (const Flush& flush : flushes)
     flush.done(error);

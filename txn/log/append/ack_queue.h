@@ -43,6 +43,11 @@ class AckQueue {
   void when_written(Offset end, Done done) {
     retries().awaiting_write.emplace(end, std::move(done));
   }
+  /// Calls `done` once the appends below `end` are acknowledged, which may be at once.
+  void when_acknowledged(Offset end, Done done) {
+    if (end <= acked_end_) return done({});
+    retries().awaiting_ack.emplace(end, std::move(done));
+  }
   void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
     flushes_.push_back({end, kind, std::move(done)});
   }
@@ -71,6 +76,7 @@ class AckQueue {
   struct Retries {
     std::multimap<Offset, AppendOp*> duplicates;
     std::multimap<Offset, Done> awaiting_write;
+    std::multimap<Offset, Done> awaiting_ack;
   };
   Retries& retries();
   void advance_retries(const Watermarks& watermarks, LocalStart start);

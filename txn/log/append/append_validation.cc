@@ -1,8 +1,13 @@
 // Adjusts a log's validation rules to one append, and applies them.
 #include "txn/log/append/append_validation.h"
 
+#include <algorithm>
+#include <cstddef>
+#include <span>
+
 #include "oncelog/log_options.h"
 
+#include "storage/format/batch_header.h"
 #include "txn/records/internal_records.h"
 
 namespace oncelog {
@@ -26,6 +31,23 @@ Status validate_or_defer(AppendOp& op, const ValidationRules& rules) {
   op.needs_validation =
       op.options.validate_in_background && is_costly_to_validate(op.bytes.bytes(), rules);
   return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
+}
+
+/// A client's batch has a known magic and base offset 0. One fault does not change both.
+bool has_plain_bytes(const AppendOp& op) {
+  using batch_field::kBaseOffset;
+  using batch_field::kMagic;
+  const std::span<const std::byte> bytes = op.bytes.bytes();
+  if (bytes.size() >= kMagic.end() && bytes[kMagic.offset] <= std::byte{2}) return false;
+  return op.options.origin == AppendOrigin::kClient &&
+         std::ranges::any_of(bytes.first(std::min<std::size_t>(bytes.size(), kBaseOffset.end())),
+                             [](std::byte one) { return one != std::byte{0}; });
+}
+
+Error plain_bytes_error(Error error) {
+  error.message = "the bytes are not a record batch (" + error.message +
+                  "); use append_record to store them as a record's value";
+  return error;
 }
 
 Status validate_internal(AppendOp& op, const ValidationRules& rules, const TopicPartition& name,

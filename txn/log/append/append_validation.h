@@ -21,6 +21,11 @@ ValidationRules validation_rules_for(const AppendOp& op, const HotState& log, Cl
 /// to a worker.
 Status validate_or_defer(AppendOp& op, const ValidationRules& rules);
 
+/// Whether a client's `bytes` are clearly not a batch. Ask before the validation, which drops some.
+bool has_plain_bytes(const AppendOp& op);
+/// Adds the call that takes such bytes to the message of the validation's error.
+Error plain_bytes_error(Error error);
+
 /// Checks a client's append to an internal topic at once. `partitions` is 0 if it is unknown.
 Status validate_internal(AppendOp& op, const ValidationRules& rules, const TopicPartition& name,
                          std::int32_t partitions);

@@ -2,7 +2,7 @@
 //
 //   1 validate     structure, CRC, records, recompression   LogCore::validate, by the caller
 //   2 assign       offsets and leader epoch                 assign_offsets
-//   3 check        producer epoch, sequence, transaction    ProducerState::check
+//   3 check        producer state, then expected offset     check_and_store
 //   4 enqueue      roll if needed, queue the bytes          store_accepted
 //   5 apply        producer state, for the next append      ProducerState::apply
 //   6 write        one write or journal entry per group     CommitPipeline::run_round
@@ -32,6 +32,7 @@
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/io/shortage.h"
+#include "txn/log/append/append_condition.h"
 #include "txn/log/append/linked_io.h"
 
 namespace oncelog {
@@ -270,7 +271,18 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
   return bytes;
 }
 
+/// Refuses `op` unless the log meets its condition, if it has one.
+bool Appender::passes_condition(AppendOp& op) {
+  const std::optional<Offset>& expected = op.options.expected_offset;
+  if (!expected || meets_condition(writer_, *expected)) return true;
+  explain_unmet_condition(writer_, metadata_, *expected,
+                          [this, &op](Error error) { refuse(op, std::move(error)); });
+  return false;
+}
+
 void Appender::accept(AppendOp& op) {
+  // A replica's append is never a duplicate, and a conflict would otherwise fail as a wrong offset.
+  if (op.options.origin == AppendOrigin::kReplica && !passes_condition(op)) return;
   const Result<std::int64_t> bytes = assign_offsets(op);
   if (!bytes.ok()) return refuse(op, bytes.error());
   if (op.input.batches
@@ -284,7 +296,7 @@ void Appender::accept(AppendOp& op) {
   ProducerState& producers = writer_.producers();
   refused_.drop_known(producers.producers());
   const BatchHeader& header = op.input.batches.front().header;
-  if (op.input.batches.size() > 1) return check_and_store(op, *bytes);
+  if (op.input.batches.size() > 1 || op.options.expected_offset) return check_and_store(op, *bytes);
   KnownProducer* const producer = producers.find_continued(header);
   if (producer == nullptr && header.has_producer()) return check_and_store(op, *bytes);
   store_accepted(op, *bytes);
@@ -310,6 +322,7 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   if (const auto* original = std::get_if<DuplicateBatch>(&*decision))
     return duplicates_.add(op, *original);
   if (const Status order = check_overtaking(op); !order.ok()) return refuse(op, order.error());
+  if (!passes_condition(op)) return;
   auto& update = std::get<ProducerUpdate>(*decision);
   for (const ProducerUpdate::Working& producer : update.producers)
     refused_.on_stored(producer.producer_id);

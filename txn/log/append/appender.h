@@ -102,6 +102,7 @@ class Appender final : public SegmentWriter::Owner {
   bool is_queue_full(std::int64_t queued) const;
   std::int64_t next_tick_ns() const;
   void admit(AppendOp& op);
+  bool passes_condition(AppendOp& op);
   void accept(AppendOp& op);
   void add_epochs(const AppendOp& op);
   void store_accepted(AppendOp& op, std::int64_t bytes);

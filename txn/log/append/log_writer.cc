@@ -176,6 +176,13 @@ void LogWriter::when_settled(Offset end, const Done& done) {
   gate_.resume([this, on_flushed] { start_flush(on_flushed, FlushKind::kDurable); });
 }
 
+void LogWriter::when_acknowledged(Offset end, const Done& done) {
+  if (hot_.is_durable) return when_settled(end, done);  // it acknowledges deferred appends early
+  acks_.when_acknowledged(end, [this, end, done](const Status& status) {
+    status.ok() ? done({}) : when_settled(end, done);
+  });
+}
+
 void LogWriter::when(LongPoll poll) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) {
     poll.done(open.error());

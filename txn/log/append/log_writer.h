@@ -73,6 +73,8 @@ class LogWriter {
   /// Calls `done` once the appends accepted below `end` are below the acknowledged end, or a reload
   /// has discarded them.
   void when_settled(Offset end, const Done& done);
+  /// As `when_settled`, but does not sync a kWritten log.
+  void when_acknowledged(Offset end, const Done& done);
   void when(LongPoll poll);
   /// The producer state at the accepted end.
   CapturedProducers capture_producers() const;
