@@ -37,6 +37,7 @@ Names changing_functions() {
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
     Log::checkpoint_to Log::scrub Log::compact Log::set_options Log::close
+    Log::append_record Log::append_records
     Log::resign_leadership Log::configure set_log_settings open_logs_as create_logs_as
 
     TransactionCoordinator::open TransactionCoordinator::init_producer
@@ -242,9 +243,18 @@ Names never_called(Names missing, Workloads workload) {
 
 TEST(ApiCoverage, TheStoreWorkloadCallsEveryFunctionThatChangesStoredState) {
   Names functions = changing_functions();
-  functions.insert("Backend::delete_consumed");  // it is const, so no header lists it
+  // These are const, so no header lists them.
+  functions.merge(names_in("Backend::delete_consumed Backend::append_atomically"));
 
   EXPECT_EQ(never_called(functions, Workloads::kStore), Names());
+}
+
+TEST(ApiCoverage, TheStoreWorkloadChecksConditionsSelectionsAndUserData) {
+  const Names checked = names_in(
+      "AppendOptions::expected_offset ErrorCode::kOffsetConflict Log::read RecordReadOptions "
+      "LogOptions::user_data");
+
+  EXPECT_EQ(never_called(checked, Workloads::kStore), Names());
 }
 
 TEST(ApiCoverage, TheCorruptionWorkloadCallsEveryFunctionThatRepairsSegments) {

@@ -27,6 +27,7 @@ set(sources
   overlap_counter.cc
   overlap_steps.cc
   reader_steps.cc
+  record_steps.cc
   records.cc
   replicas/elections.cc
   replicas/read_checks.cc

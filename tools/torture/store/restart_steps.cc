@@ -146,6 +146,8 @@ std::vector<OpenOutcome> open_listed_logs(Node& node, sim::Random& random) {
     const auto number = static_cast<std::size_t>(log.name.partition);
     const Result<LogOptions> stored = store.stored_options(log.name);
     node.attempted("Store::stored_options", stored.status());
+    if (stored.ok() && !stored->user_data.empty())
+      ++node.report.tally.calls["LogOptions::user_data"];
     if (!node.machine.has_crashed())
       node.accept(number, check_settings(node.known.names[number], stored));
     const LogOptions& wanted = node.known.options[number];

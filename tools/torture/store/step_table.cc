@@ -149,6 +149,9 @@ constexpr auto kStepTable = std::to_array<StepRow>({
     {"backup_in_deletion", back_up_in_deletion, kTieredLog, kIntact | kNoFaults, 0, 0, 0, 0},
     {"overtake_send", on_node<overtake_send>, kCoordinator, kIntact | kOutermost, 0, 0, 0, 0},
     {"failed_election", on_replica<fail_return_of_leader>, kReplica, kNoFaults, 0, 0, 0, 0},
+    {"conditional_append", append_conditionally, kOwnLog, kFrequent, 50, 8, 0, 0},
+    {"atomic_append", on_node<append_to_several>, kCoordinator, kFrequent, 70, 14, 0, 0},
+    {"read_records", read_selections, kOwnLog, kIntact | kNoFaults, 40, 4, 0, 0},
 });
 
 const StepRow& find_step(std::string_view name) {

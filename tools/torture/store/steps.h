@@ -149,6 +149,12 @@ void overlap_operations(Node& node, std::size_t log, sim::Random& random);
 // reader_steps.cc
 void read_concurrently(Node& node, sim::Random& random);
 
+// record_steps.cc
+/// Pipelines calls of `append_record` and `append_records`, most with an expected offset.
+void append_conditionally(Node& node, std::size_t log, sim::Random& random);
+/// Makes an atomic append, sometimes concurrently with a second one or with a plain append.
+void append_to_several(Node& node, sim::Random& random);
+
 // restart_steps.cc
 /// Kills the process or simulates a power loss.
 void crash(Node& node, sim::Random& random);
@@ -194,7 +200,8 @@ void check_table(Node& node, const Client& client);
 void delete_consumed_input(Node& node, std::size_t log, sim::Random& random);
 
 /// It names every setting, so that they stay in force if the library opens the log next.
-inline SettingsOrigin origin_of_broker(const LogOptions& options) {
+inline SettingsOrigin origin_of_broker(LogOptions options) {
+  options.user_data.clear();  // it belongs to the log, and has no origin
   return {.named = stored_config(options), .defaults = SettingsDefaults::kBroker};
 }
 
@@ -301,6 +308,8 @@ void start_with_empty_bucket(Node& node, std::size_t log, sim::Random& random);
 
 // operators/client_reads.cc
 void consume_log(Node& node, std::size_t log, sim::Random& random);
+/// Reads the whole log with `Log::read`, and then some ranges, counts and last records.
+void read_selections(Node& node, std::size_t log, sim::Random& random);
 void read_without_store(Node& node, std::size_t log, sim::Random& random);
 
 // operators/clone_step.cc

@@ -325,8 +325,8 @@ std::optional<Violation> check_settings(const NameModel& name, const Result<LogO
   if (!stored.ok() && stored.error().code == ErrorCode::kDamaged)
     return violation(to_string(stored.error()));
   if (!stored.ok() || name.candidates.empty()) return std::nullopt;  // opening it shows the rest
-  const auto is_stored = [config = stored_config(*stored)](const LogOptions& options) {
-    return stored_config(options) == config;
+  const auto is_stored = [&stored, config = stored_config(*stored)](const LogOptions& options) {
+    return stored_config(options) == config && options.user_data == stored->user_data;
   };
   for (const Incarnation& log : name.candidates) {
     if (log.settings.empty() || std::ranges::any_of(log.settings, is_stored)) return std::nullopt;

@@ -212,6 +212,14 @@ void draw_features(StoreSwarm& swarm, sim::Random& random) {
   }
 }
 
+/// Never empty, which would keep the stored bytes. It leaves the caller's random numbers unchanged.
+std::string draw_user_data(sim::Random random) {
+  std::string bytes(random.percent(10) ? 4096 : 1 + random.below(40), '\0');
+  for (char& byte : bytes)
+    byte = static_cast<char>(random.below(256));
+  return bytes;
+}
+
 void fit_to_log(LogOptions& options, const StoreSwarm& swarm, std::size_t log,
                 sim::Random& random) {
   options.min_cleanable_dirty_ratio = 0.1;
@@ -278,6 +286,10 @@ StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
     swarm.weights["delete_consumed"] = 6;
     swarm.compacted_percent /= 8;  // one compacted log protects its whole topic
   }
+  swarm.has_user_data = random.percent(30);
+  if (swarm.has("transaction") && !swarm.has("atomic_append") && subset == Subset::kStore &&
+      random.percent(40))
+    swarm.weights["atomic_append"] = swarm.weights["transaction"] / 2;  // also within a focus
   return swarm;
 }
 
@@ -296,8 +308,8 @@ std::string describe(const StoreSwarm& swarm) {
          (swarm.speed
               ? ", a disk with " + std::to_string(swarm.speed->megabytes_per_second) + " MB/s"
               : "") +
-         (swarm.runs_job ? ", a table" : "") + (swarm.ages ? ", days" : "") +
-         (swarm.has_future_timestamps ? ", future timestamps" : "") +
+         (swarm.runs_job ? ", a table" : "") + (swarm.has_user_data ? ", user data" : "") +
+         (swarm.ages ? ", days" : "") + (swarm.has_future_timestamps ? ", future timestamps" : "") +
          (swarm.is_member ? ", sole writer" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }
@@ -321,6 +333,7 @@ LogOptions draw_log_options(const StoreSwarm& swarm, std::size_t log, sim::Rando
   options.zero_ahead_commits = one_of<std::int64_t>(random, {1, kUnlimited, kUnlimited});
   options.durability = random.percent(75) ? Durability::kDurable : Durability::kWritten;
   if (swarm.favours_small_commits) options.durability = Durability::kDurable;
+  if (swarm.has_user_data && log < swarm.logs) options.user_data = draw_user_data(random);
   fit_to_log(options, swarm, log, random);
   return options;
 }

@@ -58,7 +58,8 @@ struct StoreSwarm {
   std::int64_t disk_bytes = -1;        ///< enough for the run's records; -1: unlimited
   bool has_bulk = false;               ///< groups that are large enough to be written directly
   bool favours_small_commits = false;  ///< most transactions can be committed in one frame
-  bool runs_job = false;  ///< the `Producer` has a table, and consumed input is deleted
+  bool runs_job = false;       ///< the `Producer` has a table, and consumed input is deleted
+  bool has_user_data = false;  ///< in the settings of the own logs
   bool background = false;
   bool journalled = false;      ///< the simulated file system keeps name changes in order
   std::size_t tiered_logs = 0;  ///< the first logs; they use the bucket, and are never compacted

@@ -1,4 +1,9 @@
-// Reads a whole log through `Consumer` and `ReadOnlyLog`, and compares it with the model.
+// Reads a log through `Consumer`, `Log::read` and `ReadOnlyLog`, and compares it with the model.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "oncelog/consumer.h"
 #include "oncelog/read_only_store.h"
 
@@ -15,6 +20,36 @@ void check_reading(Node& node, std::size_t log, const std::string& reader,
   std::optional<Violation> found = check_shown(node.incarnation(log), reading, node.known.outcomes);
   if (!found) found = check_complete(node.incarnation(log), reading, node.known.outcomes);
   if (found) node.fail(found->invariant, log, reader + ": " + found->what);
+}
+
+/// Compares a read with the records that its options select from `all`.
+void check_selection(Node& node, std::size_t log, const RecordReadOptions& options,
+                     const ObservedLog& all) {
+  const Offset from = options.from.value_or(0);
+  const Offset end = std::min(options.end.value_or(all.end), all.end);
+  std::vector<Offset> wanted;
+  for (const ObservedRecord& record : all.records) {
+    if (record.offset >= from && record.offset < end) wanted.push_back(record.offset);
+  }
+  const std::int64_t last = std::min(options.last.value_or(kUnlimited), std::ssize(wanted));
+  wanted.erase(wanted.begin(), wanted.end() - last);
+  wanted.resize(static_cast<std::size_t>(std::min(options.count.value_or(kUnlimited), last)));
+  std::vector<Offset> visited;
+  const Result<Offset> next = node.handle(log).read(options, [&visited](const RecordView& record) {
+    visited.push_back(record.offset);
+    return true;
+  });
+  if (!node.succeeded("Log::read", next.status())) return;
+  ++node.report.tally.calls["RecordReadOptions"];
+  const auto text = [](std::optional<std::int64_t> value) {
+    return value ? std::to_string(*value) : std::string("unset");
+  };
+  node.expect(visited == wanted && (visited.empty() || *next > visited.back()),
+              Invariant::kValueChanged, log,
+              "a read with from " + text(options.from) + ", end " + text(options.end) + ", count " +
+                  text(options.count) + " and last " + text(options.last) + " visits " +
+                  std::to_string(visited.size()) + " records that differ from the expected " +
+                  std::to_string(wanted.size()) + ", or returns an offset among them");
 }
 
 }  // namespace
@@ -37,6 +72,31 @@ void consume_log(Node& node, std::size_t log, sim::Random& random) {
       reading.records.push_back(observe(one.record));
   }
   check_reading(node, log, "a new Consumer", reading);
+}
+
+void read_selections(Node& node, std::size_t log, sim::Random& random) {
+  node.drain();
+  if (node.is_disturbed()) return;
+  const LogOffsets offsets = node.handle(log).offsets();
+  ObservedLog all{.end = offsets.last_stable};
+  const Result<Offset> end = node.handle(log).read({}, [&all](const RecordView& record) {
+    all.records.push_back(observe(record));
+    return true;
+  });
+  if (!node.succeeded("Log::read", end.status())) return;
+  check_reading(node, log, "Log::read", all);
+  if (node.swarm.is_tiered(log)) return;  // a download lets the store run, and change the log
+  const auto maybe = [&random](Offset first, Offset last) {
+    return random.percent(50) ? std::optional(draw_offset(first, last, random)) : std::nullopt;
+  };
+  for (int i = 0; i < 4 && node.is_running(); ++i) {
+    check_selection(node, log,
+                    {.from = maybe(offsets.log_start, offsets.last_stable),
+                     .end = maybe(offsets.log_start, offsets.log_end + 2),
+                     .count = maybe(0, 6),
+                     .last = maybe(0, 12)},
+                    all);
+  }
 }
 
 void read_without_store(Node& node, std::size_t log, sim::Random& /*random*/) {
