@@ -1,5 +1,6 @@
 // Backend::append_atomically: results, refusals, flushes, the pool of ids, faults and crashes.
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -514,6 +515,27 @@ TEST_P(AtomicAppends, KeepAnInvariantAmongThreads) {
 
   EXPECT_EQ(values_of(*first).size(), 40U);
   EXPECT_TRUE(std::ranges::is_permutation(values_of(*first), values_of(*second)));
+}
+
+TEST_P(AtomicAppends, RunEveryCallbackIfTheBackendIsDestroyedWithoutAClose) {
+  for (const std::size_t shards : {1U, 2U}) {
+    const test::TempDirectory directory;
+    StoreOptions options = application_preset(directory.string());
+    options.commit = GetParam();
+    options.shards_per_directory = shards;
+    std::atomic<int> callbacks = 0;
+    {
+      const Backend backend = Backend::open(options, {{"t", 2}}).value();
+      const std::vector<AtomicAppend> appends{
+          {backend.store->find_log({"t", 0}).value(), {{.value = "v"}}},
+          {backend.store->find_log({"t", 1}).value(), {{.value = "v"}}}};
+      ASSERT_OK(backend.append_atomically(appends));
+      for (int i = 0; i < 200; ++i)
+        backend.append_atomically(appends, [&](const AtomicAppendResults&) { ++callbacks; });
+    }
+
+    EXPECT_EQ(callbacks, 200) << shards;
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Commit, AtomicAppends,
