@@ -65,6 +65,18 @@ TEST(LogRetention, ASegmentThatComesBackWithoutTheNextBringsNoTransactionBack) {
               make_batch({.producer_id = 7, .epoch = 0, .sequence = 1, .transactional = true}));
 }
 
+TEST(LogRetention, APassWaitsForTheIndexesOfSegmentsThatWereJustRolled) {
+  LogOptions options = one_per_segment();
+  options.retention_bytes = 1;
+  options.durability = Durability::kWritten;  // its rolls wait for no sync
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log(options);
+  for (int i = 0; i < 30; ++i)
+    must_append(*log, make_batch({}));
+
+  EXPECT_EQ(log->apply_retention().value(), 29U);
+}
+
 // The parameter is whether the recovery point covers the segment before its roll, as it does after
 // a clean shutdown.
 class RetentionAfterRoll : public ::testing::TestWithParam<bool> {};

@@ -294,6 +294,10 @@ Task<Result<std::size_t>> Retention::apply_retention() {
   // Retry the renames that an earlier deletion left undone. Ignore a new error: the first was
   // reported, and one stuck file must not stop the deletion of other segments.
   if (left_deleted()) std::ignore = co_await finish_failed_renames();
+  // A segment that was rolled just now is kept until its indexes are saved.
+  if (lifecycle_.is_open() && !lifecycle_.read_only() && !copy_.is_tiered() &&
+      derived_files_.has_seals() && expired_end() > deletable_end())
+    co_await until_sealed();
   Status removed;  // a failed removal is returned only after the other deletions
   // Removals and the roll can take long, so they precede the admission.
   for (;;) {
