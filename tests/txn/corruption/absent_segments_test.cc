@@ -129,6 +129,7 @@ TEST_F(AbsentSegments, AFailedDeletionKeepsTheHistory) {
   ASSERT_OK(start());
   ASSERT_OK(
       machine_.faults().add({.on = FaultPoint::kRename, .file = "log-start-offset-checkpoint"}));
+  ASSERT_OK(machine_.faults().add({.file = "oncelog.sidecar"}));
   ASSERT_FALSE(log_->delete_records(9).ok());
 
   EXPECT_EQ(history_in("/a"), kWholeHistory);

@@ -83,6 +83,46 @@ TEST_P(StreamCost, ADeletion) {
   EXPECT_EQ(cost.written_bytes, 0);
 }
 
+TEST_P(StreamCost, AConditionalAppendAndAConflict) {
+  const auto append = [&] {
+    return logs_[0]->append_record({.value = "v"}, {.expected_offset = 2});
+  };
+  EXPECT_EQ(measure([&] { ASSERT_OK(append()); }).syncs, 1);
+  const IoCost conflict = measure([&] { EXPECT_ERROR(ErrorCode::kOffsetConflict, append()); });
+  EXPECT_EQ(conflict.syncs, 0);
+  EXPECT_EQ(conflict.written_bytes, 0);
+}
+
+TEST_P(StreamCost, AnAtomicAppendToTwoLogs) {
+  Backend backend{machine_.shared_store()};
+  backend.coordinator = TransactionCoordinator::open(backend.store, {.partitions = 1}).value();
+  const auto append = [&] {
+    ASSERT_OK(backend.append_atomically(
+        {{logs_[0], {{.value = "a"}}, logs_[0]->offsets().log_end}, {logs_[1], {{.value = "b"}}}}));
+  };
+  append();  // initializes a transactional id
+  EXPECT_EQ(measure(append).syncs, 1);
+}
+
+TEST_P(StreamCost, TheLastRecordsOfALongLog) {
+  const std::string value(1000, 'v');
+  for (int i = 0; i < 500; ++i)
+    ASSERT_OK(logs_[0]->append_record({.value = value}));
+  ASSERT_OK(logs_[0]->flush());
+  int visited = 0;
+  const IoCost cost = measure([&] {
+    ASSERT_OK(logs_[0]->read({.last = 10}, [&](const RecordView&) { return ++visited > 0; }));
+  });
+  EXPECT_EQ(visited, 10);
+  EXPECT_LE(cost.read_bytes, 40'000);
+}
+
+TEST_P(StreamCost, AChangeOfTheUsersData) {
+  const IoCost cost = measure([&] { ASSERT_OK(logs_[0]->configure({{"user.data", "a:b"}})); });
+  EXPECT_EQ(cost.syncs, 2);
+  EXPECT_LE(cost.written_bytes, 4000);
+}
+
 TEST_P(StreamCost, FiftyWaitingCreationsAndThenDeletions) {
   constexpr int kCalls = 50;
   int pending = kCalls;

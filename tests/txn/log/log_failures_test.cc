@@ -376,6 +376,7 @@ TEST(LogFailure, ADeletedRecordsCheckpointThatFailsIsReported) {
     must_append(*log, sequenced(i));
   ASSERT_TRUE(
       store.faults().add({.on = FaultPoint::kRename, .file = "log-start-offset-checkpoint"}).ok());
+  ASSERT_TRUE(store.faults().add({.file = "oncelog.sidecar"}).ok());
   const Result<Offset> deleted = log->delete_records(5);
   EXPECT_FALSE(deleted.ok());
   EXPECT_EQ(log->delete_records(6).value(), 6);
@@ -394,6 +395,7 @@ TEST(LogFailure, ALogStartThatCouldNotBeSavedIsNotShown) {
   ASSERT_EQ(log->delete_records(2).value(), 2);
   ASSERT_TRUE(
       store.faults().add({.on = FaultPoint::kWrite, .file = "*log-start-offset-checkpoint"}).ok());
+  ASSERT_TRUE(store.faults().add({.file = "oncelog.sidecar"}).ok());
 
   EXPECT_FALSE(log->delete_records(5).ok());
 
