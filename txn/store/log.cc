@@ -62,7 +62,7 @@ class BlockingAppend final : public AppendOp {
 class CallbackAppend final : public AppendOp, public Shard::Callback, private Prefetcher {
  public:
   CallbackAppend(const std::shared_ptr<LogCore>& log, AppendCallback&& done)
-      : shard_(log->shard()), name_(log->name()), log_(log), done_(std::move(done)) {}
+      : shard_(log->shard()), log_(log), done_(std::move(done)) {}
 
   static void* operator new(std::size_t /*bytes*/) {
     return BlockCache<CallbackAppend>::allocate();
@@ -77,6 +77,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback, private Pr
     CallbackAppend* const op = append.release();
     const auto hand_over = [op] {
       const std::shared_ptr<LogCore> log = std::move(op->log_);
+      op->log_ = std::shared_ptr<LogCore>(std::shared_ptr<LogCore>(), log.get());
       log->append(*op);
     };
     route.post(hand_over, op);
@@ -86,7 +87,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback, private Pr
     if (outcome.ok()) {
       result = *outcome;
     } else {
-      failure_ = with_log_name(name_, std::move(outcome)).failure();
+      failure_ = with_log_name(log_->name(), std::move(outcome)).failure();
     }
     if (!bytes.empty()) bytes = Buffer();  // released before the callback
     shard_.append_budget().release(budget_bytes_);
@@ -115,14 +116,13 @@ class CallbackAppend final : public AppendOp, public Shard::Callback, private Pr
   }
 
   Shard& shard_;
-  const TopicPartition& name_;    // valid until `complete`
-  std::shared_ptr<LogCore> log_;  // held until the log receives the append
+  /// Owns the log until that receives the append. It then only points to it, until `complete`.
+  std::shared_ptr<LogCore> log_;
   AppendCallback done_;
   Failure failure_;
   std::int64_t budget_bytes_ = 0;
 };
-// The allocator adds 8 bytes and rounds up to 16. The other 16 are for the message.
-static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 24);
+static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 32);
 
 /// As `make_reply`, and names the log in an error.
 template <class Outcome>

@@ -41,11 +41,11 @@ class AppendOp : public QueuedWrite {
   // Set by the calling thread, as are the `bytes`.
   ValidatedAppend input;  ///< the log assigns the offsets and leader epochs of its batches
   AppendOptions options;
-  bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
+  bool may_wait : 1 = false;  ///< the caller blocks: wait for room instead of kBusy
   /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
-  bool defer_sync = false;
+  bool defer_sync : 1 = false;
+  bool checks_timestamps : 1 = true;  ///< against message.timestamp.{before,after}.max.ms
   BatchLimit limit = BatchLimit::kOfLog;
-  bool checks_timestamps = true;  ///< against message.timestamp.{before,after}.max.ms
   bool needs_validation = false;  ///< `input` is not set yet
 
   // Set by the log when it accepts the append.
