@@ -109,8 +109,14 @@ Then AtomicCall::join(std::size_t count, Step next) {
 
 void AtomicCall::begin() {
   for (const std::shared_ptr<LogCore>& log : batches_.logs()) {
-    if (!log->is_closed()) continue;
-    return finish(make_error(ErrorCode::kNotOpen, "the log is closed").at(to_string(log->name())));
+    const auto refuse = [&](ErrorCode code, const char* message) {
+      finish(make_error(code, message).at(to_string(log->name())));
+    };
+    if (log->is_closed()) return refuse(ErrorCode::kNotOpen, "the log is closed");
+    // The records that begin and abort its transaction would use up the reserve.
+    if (context_->store.is_on_full_disk(log->name()))
+      return refuse(ErrorCode::kDiskFull,
+                    "the disk is full: appends resume when space is available");
   }
   batches_.set_producer(id_->producer.identity);
   when_conditions_hold(&AtomicCall::try_one_frame);

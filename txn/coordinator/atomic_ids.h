@@ -22,7 +22,7 @@
 
 namespace oncelog {
 
-inline constexpr std::string_view kAtomicIdPrefix = "oncelog.atomic-append-";
+inline constexpr std::string_view kAtomicIdPrefix = "oncelog-atomic-append-";
 inline constexpr std::size_t kAtomicIdsMax = 64;
 
 struct AtomicId {

@@ -41,6 +41,8 @@ void append_marker(const std::shared_ptr<LogCore>& log, const MarkerRequest& req
     });
   }
   const PartitionProducer known = find_producer(log->producers().producers(), request.producer.id);
+  // An atomic append has a batch in each of its logs, so this one has replaced a deleted log.
+  if (request.receipt && known.identity.id == kNoProducerId) return done({});
   bool commit = request.commit;
   if (has_interrupted_txn(request.interrupted, known)) {
     // The next transaction is open, so the log has this marker. A copy would end that transaction.

@@ -495,6 +495,12 @@ Result<std::shared_ptr<Log>> StoreCore::find_log(const TopicPartition& name) {
   return make_handle(found.open);
 }
 
+bool StoreCore::is_on_full_disk(const TopicPartition& name) const {
+  return std::ranges::any_of(directories_.data_dirs(), [&](const std::unique_ptr<DataDir>& one) {
+    return one->reserve().is_full() && registry_.describe(name).location.data_dir == one.get();
+  });
+}
+
 StoreIdentity StoreCore::identity() const {
   StoreIdentity identity = directories_.identity();
   if (identity.previous_broker_epoch >= 0 && registry_.damaged_count() > 0)

@@ -64,6 +64,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
   bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
+  /// Whether the log's data directory refuses appends for lack of space. Does no I/O.
+  bool is_on_full_disk(const TopicPartition& name) const;
   StoreIdentity identity() const;
   std::string directory_id(const TopicPartition& name) const {
     return registry_.describe(name).directory_id();

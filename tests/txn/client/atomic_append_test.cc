@@ -21,6 +21,7 @@
 #include "tests/txn/flush_counter.h"
 #include "txn/coordinator/atomic_ids.h"
 #include "txn/records/txn_log_records.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {
@@ -217,6 +218,37 @@ TEST_P(AtomicAppends, AbortIfALogRefusesAndLeaveThatLogUnchanged) {
   ASSERT_OK(b_->assign_leader_epoch(1));
   EXPECT_OK(append(both("1", 2, 0)));
   expect_values({"1"});
+}
+
+TEST_P(AtomicAppends, WriteNothingWhileTheDiskIsFull) {
+  ASSERT_OK(append(both("1")));
+  ASSERT_OK(state_log()->flush());
+  const Offset state_end = state_log()->offsets().log_end;
+  Reserve& reserve = StoreCore::of(*backend_.store)->find(a_->name()).open->data_dir().reserve();
+  ASSERT_OK(reserve.watch(1 << 20, 0));
+  reserve.set_full();
+
+  EXPECT_ERROR(ErrorCode::kDiskFull, append(both("2")));
+
+  ASSERT_OK(state_log()->flush());
+  EXPECT_EQ(state_log()->offsets().log_end, state_end);
+}
+
+TEST_P(AtomicAppends, CommitNoMarkerInALogThatReplacesADeletedOne) {
+  const TopicPartition name = b_->name();
+  int commits = 0;
+  for (int rounds = 0; rounds < 40; ++rounds) {
+    submit(both(large_));
+    for (int i = 0; i < rounds; ++i)
+      backend_.store->poll();
+    ASSERT_OK(backend_.store->delete_log(name));
+    b_ = backend_.store->open_log(name).value();
+    await_results();
+    if (!results_.back().ok()) continue;
+    ++commits;
+    EXPECT_EQ(b_->offsets().log_end, 0) << rounds;
+  }
+  EXPECT_GT(commits, 0);
 }
 
 TEST_P(AtomicAppends, SpanShardsOnlyWithoutConditions) {

@@ -131,8 +131,12 @@ TEST_F(UserData, ACrashLeavesANewLogWithItOrNoLog) {
     std::set<bool> existed;
     machine_.for_each_crash_state(
         [&] {
-          EXPECT_OK(by_name ? store().open_log_with(name, {.config = {{"user.data", bytes_}}})
-                            : store().create_logs({{name, {.user_data = bytes_}}}).at(0).log);
+          if (by_name) {
+            EXPECT_OK(store().open_log_with(name, {.config = {{"user.data", bytes_}}}));
+          } else {
+            const auto outcomes = store().create_logs({{name, {.user_data = bytes_}}});
+            EXPECT_OK(outcomes.at(0).log);
+          }
         },
         [&](SimMachine& crashed) {
           ASSERT_OK(crashed.start({"/a"}));

@@ -43,8 +43,8 @@ type AtomicOutcome struct {
 	Err      error
 }
 
-// AppendAtomically durably appends to several logs, so that ReadCommitted sees all the records or none,
-// also after a crash. It returns one result for each log, in order. On disk it is a Kafka transaction,
+// AppendAtomically durably appends to several logs, and commits all the records or none, also after a
+// crash. The logs show them one after another. It returns one result for each log, in order. On disk it is a Kafka transaction,
 // whose marker takes one more offset in each log.
 //
 // After [ErrOutcomeUnknown], the next open at the latest decides between all and none. After any other

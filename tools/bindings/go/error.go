@@ -108,7 +108,7 @@ const (
 	// The log does not end at the expected offset. The error's offset is its end, and the error's path its
 	// [Log.Directory].
 	ErrOffsetConflict Code = C.ONCELOG_ERR_OFFSET_CONFLICT
-	// An atomic append is stored in all its logs or in none. Read to find out.
+	// An atomic append is stored in all its logs or in none. Reopen the backend, then read to find out.
 	ErrOutcomeUnknown Code = C.ONCELOG_ERR_OUTCOME_UNKNOWN
 )
 

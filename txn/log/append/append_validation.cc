@@ -7,6 +7,7 @@
 
 #include "oncelog/log_options.h"
 
+#include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
 #include "txn/records/internal_records.h"
 
@@ -33,12 +34,15 @@ Status validate_or_defer(AppendOp& op, const ValidationRules& rules) {
   return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
 }
 
-/// A client's batch has a known magic and base offset 0. One fault does not change both.
+/// A client's batch has base offset 0, a known magic, and a length that fits. One fault does not
+/// change the first and another of them.
 bool has_plain_bytes(const AppendOp& op) {
   using batch_field::kBaseOffset;
   using batch_field::kMagic;
   const std::span<const std::byte> bytes = op.bytes.bytes();
-  if (bytes.size() >= kMagic.end() && bytes[kMagic.offset] <= std::byte{2}) return false;
+  if (bytes.size() >= kMagic.end() && bytes[kMagic.offset] <= std::byte{2} &&
+      load_be<std::uint32_t>(bytes, batch_field::kBatchLength.offset) < bytes.size())
+    return false;
   return op.options.origin == AppendOrigin::kClient &&
          std::ranges::any_of(bytes.first(std::min<std::size_t>(bytes.size(), kBaseOffset.end())),
                              [](std::byte one) { return one != std::byte{0}; });

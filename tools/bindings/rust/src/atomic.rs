@@ -73,8 +73,9 @@ unsafe extern "C" fn on_done(context: *mut c_void, error: *const ffi::Error, res
 }
 
 impl Backend {
-    /// Durably appends to several logs, so that `read_committed` sees all the records or none, also
-    /// after a crash. Returns one result for each log, in order. On disk it is a Kafka transaction,
+    /// Durably appends to several logs, and commits all the records or none, also after a crash.
+    /// The logs show them one after another.
+    /// Returns one result for each log, in order. On disk it is a Kafka transaction,
     /// whose marker takes one more offset in each log.
     ///
     /// After [`OutcomeUnknown`](crate::ErrorKind::OutcomeUnknown), the next open at the latest

@@ -127,7 +127,8 @@ error_kinds! {
     /// The log does not end at the expected offset. The error's offset is its end, and the error's
     /// path its [`directory`](crate::Log::directory).
     OffsetConflict = 44,
-    /// An atomic append is stored in all its logs or in none. Read to find out.
+    /// An atomic append is stored in all its logs or in none. Reopen the backend, then read to
+    /// find out.
     OutcomeUnknown = 45,
 }
 
