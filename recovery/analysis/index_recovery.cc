@@ -329,8 +329,10 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
     report(segment.write_offset_index, FileKind::kOffsetIndex);
     report(segment.write_time_index, FileKind::kTimeIndex);
     // The segment was rolled since the checkpoint, so its files need the entries of both parts.
-    segment.write_offset_index |= sealed;
-    segment.write_time_index |= sealed;
+    // Indexes that stayed preallocated would make each later recovery suspect another writer.
+    const bool rewrites = sealed || !plan_.sidecar.preallocated.empty();
+    segment.write_offset_index |= rewrites;
+    segment.write_time_index |= rewrites;
   }
   segment.offset_index = pass.build.take_offset_index();
   segment.time_index = pass.build.take_time_index();

@@ -85,6 +85,7 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
     if (entry.type != FileType::kDirectory || entry.name.starts_with(kJournalGuard)) continue;
     const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
     if (name) names_[&data_dir].insert(name->partition);
+    if (name && entry.name.size() == kFileNameBytesMax) truncated_[&data_dir].push_back(entry.name);
     if (is_broker_directory(entry.name)) continue;  // only a broker knows whether it is in use
     if (!name) {
       note_ignored(path + ": not a partition directory");
@@ -103,12 +104,11 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
 bool StartupScan::has_directory(const DataDir& data_dir, const TopicPartition& name) const {
   const auto found = names_.find(&data_dir);
   if (found != names_.end() && found->second.contains(name)) return true;
-  // The suffix of a deleted log's directory can truncate a long topic name.
-  const auto is_renamed = [&](const Leftover& one) {
-    return one.data_dir == &data_dir &&
-           is_renamed_directory_of(one.path.substr(one.path.rfind('/') + 1), name);
-  };
-  return std::ranges::any_of(directories_, is_renamed) || std::ranges::any_of(kept_, is_renamed);
+  const auto truncated = truncated_.find(&data_dir);
+  return truncated != truncated_.end() &&
+         std::ranges::any_of(truncated->second, [&name](const std::string& directory) {
+           return is_renamed_directory_of(directory, name);
+         });
 }
 
 /// A `-future` directory without oncelog's marker belongs to Kafka and is kept.

@@ -59,6 +59,7 @@ class StartupScan {
   std::vector<DataDir*> data_dirs_;
   Found partitions_;
   std::map<const DataDir*, std::set<TopicPartition>> names_;
+  std::map<const DataDir*, std::vector<std::string>> truncated_;  // a suffix may have cut the topic
   std::vector<Leftover> directories_;  // deleted logs and incomplete copies
   std::vector<Leftover> kept_;  // in maintenance, the logs that an interrupted writer had deleted
   std::vector<Leftover> temporary_files_;

@@ -32,15 +32,16 @@ void LogCalls::delete_logs(std::vector<TopicPartition> names, Deleted reply) {
   submit(std::make_shared<Call>(Call{.names = std::move(names), .deleted = std::move(reply)}));
 }
 
-/// Each call gets a turn, which finds nothing to do if an earlier turn has served it.
+/// Each call gets a turn, which serves it and all before it, unless an earlier turn has done so.
 void LogCalls::submit(const std::shared_ptr<Call>& call) {
   {
     const MutexLock lock(mutex_);
+    call->number = ++submitted_;
     waiting_.push_back(call);
   }
-  const Status started = async_.run_in_order([this] {
-    const Calls calls = take_next();
-    if (!calls.empty()) calls.front()->created ? run_creations(calls) : run_deletions(calls);
+  const Status started = async_.run_in_order([this, last = call->number] {
+    for (Calls calls; !(calls = take_next(last)).empty();)
+      calls.front()->created ? run_creations(calls) : run_deletions(calls);
   });
   if (started.ok()) return;
   {
@@ -55,13 +56,15 @@ void LogCalls::submit(const std::shared_ptr<Call>& call) {
   call->created(std::move(refused));
 }
 
-/// A call that repeats an earlier one's name waits, because it depends on that one's outcome.
-LogCalls::Calls LogCalls::take_next() {
+/// Returns nothing once the calls up to `last` are taken. A call that repeats an earlier one's name
+/// waits, because it depends on that one's outcome.
+LogCalls::Calls LogCalls::take_next(std::uint64_t last) {
   constexpr std::size_t kLogsMax = 1024;  // the first caller waits for all of them
   Calls calls;
   std::set<TopicPartition> names;
   const auto is_named = [&names](const TopicPartition& name) { return names.contains(name); };
   const MutexLock lock(mutex_);
+  if (waiting_.empty() || waiting_.front()->number > last) return calls;
   for (; !waiting_.empty(); waiting_.pop_front()) {
     const Call& next = *waiting_.front();
     if (!calls.empty() &&

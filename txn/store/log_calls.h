@@ -4,6 +4,7 @@
 // THREADS  any thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -36,11 +37,12 @@ class LogCalls {
     std::vector<NewLog> new_logs = {};
     Created created = nullptr;  // either this or `deleted` is set
     Deleted deleted = nullptr;
+    std::uint64_t number = 0;
   };
   using Calls = std::vector<std::shared_ptr<Call>>;
 
   void submit(const std::shared_ptr<Call>& call) ONCELOG_EXCLUDES(mutex_);
-  Calls take_next() ONCELOG_EXCLUDES(mutex_);
+  Calls take_next(std::uint64_t last) ONCELOG_EXCLUDES(mutex_);
   void run_creations(const Calls& calls) const;
   void run_deletions(const Calls& calls) const;
 
@@ -48,6 +50,7 @@ class LogCalls {
   const Create create_;
   const Delete delete_;
   Mutex mutex_;
+  std::uint64_t submitted_ ONCELOG_GUARDED_BY(mutex_) = 0;
   std::list<std::shared_ptr<Call>> waiting_ ONCELOG_GUARDED_BY(mutex_);
 };
 

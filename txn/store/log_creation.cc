@@ -39,9 +39,8 @@ Result<std::string> unused_staging_path(Io& io, const DataDir& data_dir,
   }
 }
 
-Status stage_new_directory(Io& io, const DataDir& data_dir, bool shares_syncs,
-                           NewDirectory& directory) {
-  ScheduledFiles files(io.files(), IoClass::kCreation);
+Status stage_new_directory(Io& io, FileSystem& files, bool shares_syncs, NewDirectory& directory) {
+  const DataDir& data_dir = *directory.data_dir;
   ONCELOG_TRY_ASSIGN(const std::string path, unused_staging_path(io, data_dir, directory.name));
   ONCELOG_TRY(files.make_directory(path));
   directory.path = path;
@@ -116,8 +115,13 @@ void stage_together(Io& io, SharedSync& shared, const NewDirectories& directorie
   std::optional<SharedSync::Batch> batch;
   if (SharedSync::is_worthwhile(directories.size()))
     batch = shared.begin(data_dir.path(), data_dir.device());
+  // The scheduler waits for the writeback of each file, which keeps the kernel from merging them.
+  // That is worthwhile only if there are enough of them to delay commits.
+  constexpr std::size_t kUnscheduledLogsMax = 128;
   advance_each(directories, [&](NewDirectory& one) {
-    return stage_new_directory(io, data_dir, batch.has_value(), one);
+    ScheduledFiles files(io.files(), IoClass::kCreation);
+    if (batch && directories.size() <= kUnscheduledLogsMax) files.bypass();
+    return stage_new_directory(io, files, batch.has_value(), one);
   });
   if (!batch) return;
   advance_all(directories, shared.sync(*batch));

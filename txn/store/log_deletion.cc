@@ -10,6 +10,7 @@
 #include "recovery/inspect/missing_logs.h"
 #include "storage/base/assert.h"
 #include "storage/internal/own_files.h"
+#include "storage/segment/file_names.h"
 #include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/partition_directory.h"
 
@@ -25,11 +26,14 @@ struct LogDeletion {
   Status status = {};
 };
 
-/// Replicas and tiered logs wait for the offset checkpoints.
+/// Replicas and tiered logs wait for the offset checkpoints. So does a log whose marker would have
+/// a truncated name, which does not identify it.
 bool may_defer_checkpoints(FileSystem& files, const TopicPartition& name,
                            const RegisteredLog& log) {
   const DataDir* const home = log.location.data_dir;
   if (home == nullptr || !home->defers_checkpoints()) return false;
+  const std::size_t path_bytes = deletion_marker_path(home->path(), name).size();
+  if (path_bytes - home->path().size() - 1 >= kFileNameBytesMax) return false;
   if (log.core) {
     const LogOptions options = log.core->options();
     return options.visibility != Visibility::kEmbedder && !options.remote_storage_enable;

@@ -138,10 +138,11 @@ std::int64_t unsynced_bytes_max_of(const LogOptions& options) {
 }
 
 /// Takes over a start offset that only the sidecar has, and saves it if the plan removes that file.
+/// A log that is refused needs that too, because its operator may delete the sidecar.
 Status keep_log_start(DataDir& data_dir, const TopicPartition& name, const RecoveryPlan& plan) {
   if (!plan.is_start_from_sidecar) return {};
-  data_dir.raise_log_start(name, plan.log_start);
-  return plan.removes_sidecar ? data_dir.write() : Status();
+  data_dir.raise_log_start(name, plan.checkpointed.log_start.value_or(0));
+  return plan.removes_sidecar && !plan.refusal ? data_dir.write() : Status();
 }
 
 /// After recovery has scanned this much of a log, its sidecar is saved, so that another crash does
@@ -724,11 +725,11 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
                          ? analyse_tiered(files, log.location, name, checkpointed, run, events_)
                          : run());
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
+  ONCELOG_TRY(keep_log_start(data_dir, name, *plan));
   if (plan->refusal) return *plan->refusal;
   if (data_dir.replayed_journal().is_synced(name)) trust_synced_replay(*plan);
   ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
   ONCELOG_TRY_ASSIGN(opening.losses, record_committed_losses(files, *plan, opening.options));
-  ONCELOG_TRY(keep_log_start(data_dir, name, *plan));
   const bool was_modified = std::exchange(log.is_modified, true);
   const bool was_unclean = std::exchange(log.is_unclean, true);
   RecoveryEffects effects;

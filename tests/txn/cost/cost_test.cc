@@ -494,7 +494,7 @@ constexpr std::array kOperatorCalls{
               ASSERT_OK(w.store().retire_data_dir("/b"));
             }},
     CostRow{"Inspect",
-            {100, 100, 100, 150},
+            {100, 100, 110, 150},
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             [](CostWorld& w) {

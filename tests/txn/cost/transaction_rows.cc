@@ -182,7 +182,7 @@ constexpr std::array kClientCalls{
               EXPECT_EQ(backend.offsets->offsets("g").value().at(0).offset, 0);
             }},
     CostRow{"OpenReadOnly",
-            {100, 100, 100, 150},
+            {100, 100, 110, 150},
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             [](CostWorld& w) {

@@ -244,6 +244,7 @@ TEST_F(Failover, LogStartThatAFailedTruncationRaisedIsDurableOnceServed) {
 TEST_F(Failover, LogStartThatAFailedTruncationLoweredHidesNoLaterAppend) {
   append_plain(10);
   ASSERT_OK(log_->delete_records(8));
+  ASSERT_OK(machine_.store().checkpoint());
   fail_writes_of("*log-start-offset-checkpoint*");
   ASSERT_FALSE(log_->truncate_fully(2).ok());
   reopen();

@@ -48,6 +48,7 @@ class LogStartTruncation : public ::testing::Test {
 TEST_F(LogStartTruncation, SucceedsOnAFullDiskWhileTheSegmentIsPinned) {
   append_two_records();
   ASSERT_OK(log_->delete_records(kLogStart));
+  ASSERT_OK(machine_.store().checkpoint());  // this store has no reserve for that file
   machine_.run_until_idle();
   const FetchPage pinned = pin(kLogStart);
   ASSERT_FALSE(pinned.file_ranges().empty());

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {
@@ -75,6 +76,34 @@ TEST(LogRetention, APassWaitsForTheIndexesOfSegmentsThatWereJustRolled) {
     must_append(*log, make_batch({}));
 
   EXPECT_EQ(log->apply_retention().value(), 29U);
+}
+
+TEST(LogRetention, APassDoesNotWaitForLaterRolls) {
+  LogOptions options = one_per_segment();
+  options.retention_bytes = 1;
+  options.durability = Durability::kWritten;
+  SimStore store;
+  const std::shared_ptr<Log> log = store.open_log(options);
+  for (int i = 0; i < 10; ++i)
+    must_append(*log, make_batch({}));
+  constexpr int kAppendsMax = 3000;
+  int appends = 0;
+  bool is_running = true;
+  std::function<void()> append_next = [&] {
+    if (!is_running || ++appends > kAppendsMax) return;
+    log->append(make_batch({}), {}, [&](const Result<AppendResult>&) { append_next(); });
+  };
+  for (int writer = 0; writer < 4; ++writer)
+    append_next();
+  bool has_ended = false;
+  const std::shared_ptr<LogCore> core = StoreCore::of(store.store())->find(log->name()).open;
+  core->route().post([&] { core->apply_retention([&](const auto&) { has_ended = true; }); });
+  while (!has_ended)
+    store.store().poll(1000);
+
+  EXPECT_LT(appends, kAppendsMax);
+  is_running = false;
+  EXPECT_TRUE(store.store().close().ok());
 }
 
 // The parameter is whether the recovery point covers the segment before its roll, as it does after
@@ -429,6 +458,7 @@ TEST(LogRetention, H017DeletingALogAndMakingItAgain) {
 TEST(LogRetention, H045AStartAboveTheRecoveredEndOpensEmptyThere) {
   LogOptions options;
   options.durability = Durability::kWritten;
+  options.sole_writer = true;  // so that the deletion does not sync the batches below it
   SimStore store;
   std::shared_ptr<Log> log = store.open_log(options);
   must_append(*log, make_batch({.producer_id = 7, .epoch = 0, .sequence = 0, .count = 60}));

@@ -125,8 +125,9 @@ TEST_P(FailedSwitch, ASwitchKeepsTheLogStartThatAFailedDeletionLeft) {
     TieredNode node(std::make_shared<SimBucket>(),
                     is_tiered ? tiered_options() : untiered_options(false));
     node.append_segments(2);
-    if (!is_tiered)
+    if (!is_tiered) {
       ASSERT_OK(node.machine.faults().add({.on = FaultPoint::kFsync, .file = "oncelog.sidecar"}));
+    }
     ASSERT_OK(node.machine.faults().add(
         {.on = GetParam(), .nth = is_tiered || GetParam() == FaultPoint::kWrite ? 2 : 1}));
     ASSERT_FALSE(node.log->delete_records(1).ok());

@@ -144,12 +144,16 @@ TEST_P(StaleCheckpoint, AFirstSegmentThatIsPutBackIsNotDeleted) {
 }
 
 TEST_P(StaleCheckpoint, SegmentsAreRemovedOnlyOnceKafkasFileHasTheStart) {
+  machine_.options().background = true;
+  machine_.options().reserve_bytes = 64 << 10;
+  restart();
   fill(*log_, 5);
   ASSERT_OK(log_->roll());
   fill(*log_, 5);
   ASSERT_OK(log_->flush());
   machine_.run_until_idle();
   ASSERT_OK(log_->delete_records(7));
+  ASSERT_FALSE(has_start(7));
   int renames = 0;
   machine_.on_operation([&](const SimOperation& operation) {
     if (!operation.path.ends_with(".log.deleted")) return;
@@ -163,10 +167,8 @@ TEST_P(StaleCheckpoint, SegmentsAreRemovedOnlyOnceKafkasFileHasTheStart) {
 
 TEST_P(StaleCheckpoint, ALogThatEndsBelowItsTrimRestartsThereAfterAnyCrashOfItsRecovery) {
   fill(*log_, 3);
-  ASSERT_OK(machine_.store().close());
-  ASSERT_OK(machine_.start({"/data"}));
-  log_ = machine_.store().open_log_with(kLog, {.durability = Durability::kWritten}).value();
-  fill(*log_, 7);
+  must_append(*log_, make_batch({.count = 7}));
+  ASSERT_OK(log_->truncate(7));  // the batches end at 3
   ASSERT_OK(log_->delete_records(7));
   machine_.lose_power();
   ASSERT_OK(machine_.start({"/data"}));
@@ -174,6 +176,50 @@ TEST_P(StaleCheckpoint, ALogThatEndsBelowItsTrimRestartsThereAfterAnyCrashOfItsR
   machine_.for_each_crash_state(
       [&] { EXPECT_EQ(machine_.store().open_log(kLog).value()->offsets().log_end, 7); },
       [](SimMachine& crashed) { EXPECT_EQ(reopened(crashed).log_start, 7); });
+}
+
+TEST_P(StaleCheckpoint, ATrimOfUnsyncedBatchesLeavesNoOutdatedProducer) {
+  ASSERT_OK(log_->close());
+  log_ = machine_.store().open_log_with(kLog, {.durability = Durability::kWritten}).value();
+  const auto batch = [](Sequence sequence) {
+    return make_batch({.producer_id = 5, .epoch = 0, .sequence = sequence});
+  };
+  must_append(*log_, batch(0));
+  ASSERT_OK(log_->flush());
+  must_append(*log_, batch(1));
+  ASSERT_OK(log_->delete_records(2));
+  EXPECT_FALSE(has_start(2));
+  machine_.lose_power();
+  restart();
+  EXPECT_EQ(log_->offsets().log_start, 2);
+  EXPECT_OK(log_->append(batch(2)));
+}
+
+TEST_P(StaleCheckpoint, ATrimSurvivesInALogThatKafkaWasKilledOn) {
+  fill(*log_, 10);
+  ASSERT_OK(machine_.store().close());
+  write("/data/t-0/00000000000000000000.index", std::string(4096, '\0'));
+  ASSERT_OK(machine_.disk().remove_file("/data/.kafka_cleanshutdown"));
+  restart();
+  ASSERT_OK(log_->delete_records(7));
+  machine_.lose_power();
+  EXPECT_EQ(reopened(machine_).log_start, 7);
+}
+
+TEST_P(StaleCheckpoint, KafkasFileGetsTheTrimOfALogThatIsRefused) {
+  for (int segment = 0; segment < 3; ++segment) {
+    ASSERT_OK(log_->roll());
+    fill(*log_, 10);
+  }
+  ASSERT_OK(machine_.store().close());
+  restart();
+  ASSERT_OK(log_->delete_records(7));
+  machine_.kill();
+  ASSERT_OK(machine_.disk().remove_file("/data/t-0/00000000000000000010.log"));
+  ASSERT_OK(machine_.start({"/data"}));
+  EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().open_log(kLog));
+  ASSERT_OK(machine_.store().close());
+  EXPECT_TRUE(has_start(7));
 }
 
 TEST_P(StaleCheckpoint, ManyTrimsKeepTheSidecarSmall) {

@@ -373,14 +373,14 @@ plant(txn/log/maintenance/retention.cc
   [[ONCELOG_ASSERT(!copy || is_planted("unuploaded-deleted") ||]])
 
 plant(txn/log/maintenance/retention.cc
-  [[ONCELOG_CO_TRY(co_await raise_log_start(offset, may_defer_start(offset)));]]
+  [[ONCELOG_CO_TRY(co_await raise_log_start(offset, defers));]]
   [[if (is_planted("delete-unsaved")) {
     env_.data_dir->set_log_start(metadata_.name(), offset);
     segments_.set_local_start({offset});
     writer_.publish();
     co_return offset;
   }
-  ONCELOG_CO_TRY(co_await raise_log_start(offset, may_defer_start(offset)));]])
+  ONCELOG_CO_TRY(co_await raise_log_start(offset, defers));]])
 
 plant(txn/log/copy/directory_source.cc
   [[segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]]

@@ -60,10 +60,11 @@ std::vector<std::string> files_of(const SimDisk& disk, Predicate predicate) {
   return files;
 }
 
-/// Such a sidecar cannot be derived from any other file.
-bool has_only_record_of_start(const SimDisk& disk, const std::string& sidecar) {
+/// Such a sidecar is no more derived than the offset checkpoints, which these faults spare too.
+bool has_only_record_of_start(const SimDisk& disk, const std::string& path) {
+  if (extension_of(path) != ".sidecar") return false;
   SimIo io(disk.clone());
-  const auto partition = find_partition(io.files(), sidecar.substr(0, sidecar.rfind('/')));
+  const auto partition = find_partition(io.files(), path.substr(0, path.rfind('/')));
   if (!partition.ok() || !partition->name) return false;
   std::vector<std::string> notes;
   return partition->checkpoints.log_start !=
@@ -199,6 +200,7 @@ bool make_block_stale(const std::string& path, const SimDisk* earlier, Bytes& by
 std::optional<DiskDamage> corrupt(SimDisk& disk, const SimDisk* earlier, sim::Random& random) {
   std::vector<std::string> logs = files_of(disk, is_log);
   std::vector<std::string> checked = files_of(disk, is_checked);
+  std::erase_if(checked, [&](const auto& path) { return has_only_record_of_start(disk, path); });
   std::vector<std::string>& files = checked.empty() || random.percent(75) ? logs : checked;
   if (files.empty()) return std::nullopt;
   std::string path = any_of(files, random);
@@ -255,7 +257,7 @@ std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk& before_cras
                                        : random.below(files.size()) < count;
     if (!chosen) continue;
     if (is_sidecar && (logs_rolled_without_sync(before_crash) & log_of(path)) != 0) continue;
-    if (is_sidecar && has_only_record_of_start(disk, path)) continue;
+    if (has_only_record_of_start(disk, path)) continue;
     Result<Bytes> bytes = disk.read_file(path);
     const std::uint64_t dice = old_sidecars ? 1 : random.below(4);
     const Result<Bytes> old = earlier == nullptr ? bytes : earlier->read_file(path);

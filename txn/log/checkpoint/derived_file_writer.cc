@@ -180,14 +180,22 @@ void DerivedFileWriter::drop_seals() {
   notify_seal_waiters();
 }
 
-void DerivedFileWriter::when_sealed(std::function<void()> then) {
-  seal_waiters_.push_back(std::move(then));
+void DerivedFileWriter::when_sealed(std::function<void()> then, Offset end) {
+  seal_waiters_.emplace_back(end, std::move(then));
   start_seal();
-  if (seals_.empty()) notify_seal_waiters();
+  notify_seal_waiters(seals_.empty() ? kUnlimited : seals_.front().segment->base_offset());
 }
 
-void DerivedFileWriter::notify_seal_waiters() {
-  for (const std::function<void()>& then : std::exchange(seal_waiters_, {}))
+void DerivedFileWriter::notify_seal_waiters(Offset sealed_end) {
+  std::vector<std::function<void()>> ready;
+  for (auto& [end, then] : std::exchange(seal_waiters_, {})) {
+    if (end <= sealed_end) {
+      ready.push_back(std::move(then));
+    } else {
+      seal_waiters_.emplace_back(end, std::move(then));
+    }
+  }
+  for (const std::function<void()>& then : ready)
     then();
 }
 
@@ -210,7 +218,7 @@ void DerivedFileWriter::finish_seal(const Status& status) {
   sealed_end_ = end;
   cover_sealed_segments();
   start_seal();
-  if (seals_.empty()) notify_seal_waiters();
+  notify_seal_waiters(seals_.empty() ? kUnlimited : seals_.front().segment->base_offset());
 }
 
 void DerivedFileWriter::cover_sealed_segments() {

@@ -72,8 +72,9 @@ class DerivedFileWriter {
   }
   /// Discards the pending seals, because the log failed or is being reloaded.
   void drop_seals();
-  /// Runs `then` once no segment waits for its derived files, or they could not be saved.
-  void when_sealed(std::function<void()> then);
+  /// Runs `then` once no segment below `end` waits for its derived files, or they could not be
+  /// saved.
+  void when_sealed(std::function<void()> then, Offset end = kUnlimited);
 
   /// Whether state at `map_end` is newer than every snapshot taken.
   bool wants_snapshot(Offset map_end) const { return map_end > last_snapshot_; }
@@ -156,7 +157,7 @@ class DerivedFileWriter {
   void cover_sealed_segments();
   Snapshots unsaved_snapshots_below(Offset end) const;
   void finish_seal(const Status& status);
-  void notify_seal_waiters();
+  void notify_seal_waiters(Offset sealed_end = kUnlimited);
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
@@ -166,7 +167,7 @@ class DerivedFileWriter {
   LogGate& gate_;
   BackgroundTasks& background_;
   bool sealing_ = false;
-  std::vector<std::function<void()>> seal_waiters_;
+  std::vector<std::pair<Offset, std::function<void()>>> seal_waiters_;
   std::size_t log_start_saves_ = 0;  // in progress; the next two fields describe them
   Offset log_start_wanted_ = 0;      // the highest requested
   Offset log_start_saved_ = 0;       // the highest that is durable

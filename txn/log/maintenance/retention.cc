@@ -345,13 +345,15 @@ Task<Result<std::size_t>> Retention::apply_limits() {
   co_return co_await drop_deleted_segments();
 }
 
-/// A rolled segment can be deleted or compacted once its derived files are saved.
+/// A rolled segment can be deleted or compacted once its derived files are saved. Later rolls do
+/// not prolong the wait.
 Task<Signal> Retention::until_sealed() {
   if (!derived_files_.has_seals()) co_return Signal();
+  const Offset end = segments_.active()->base_offset();
   const Status flushed =
       co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kSegments); });
   if (flushed.ok())
-    co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then); });
+    co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then, end); });
   co_return Signal();
 }
 
@@ -479,6 +481,12 @@ Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token ca
   const Offset start = offset == -1 ? high_watermark : offset;
   if (start <= high_watermark && producers_.is_above_batches(start))
     ONCELOG_CO_TRY(co_await producers_.before_starting_above_batches(start));
+  // A failure only leaves the start to the data directory's file.
+  if (start <= high_watermark && start > writer_.ends().durable_end() && lifecycle_.is_open() &&
+      may_defer_start(start)) {
+    std::ignore =
+        co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kDurable); });
+  }
   co_return co_await delete_below(offset);
 }
 
@@ -520,7 +528,9 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
                             records_earlier_start(*env_.data_dir, metadata_, first);
   if (offset <= first && !ends_history)
     co_return copy_.is_tiered() ? offset : segments_.local_start().offset;
-  ONCELOG_CO_TRY(co_await raise_log_start(offset, may_defer_start(offset)));
+  // Recovery takes a sidecar's start for proof that no batch below it is missing.
+  const bool defers = offset <= writer_.ends().durable_end() && may_defer_start(offset);
+  ONCELOG_CO_TRY(co_await raise_log_start(offset, defers));
   co_return offset;
 }
 
@@ -575,7 +585,11 @@ Task<Status> Retention::raise_log_start(Offset start, bool defers_checkpoint) {
   }
   sidecar_.mark_stale();
   writer_.publish();
-  if (defers_checkpoint && lifecycle_.is_open()) checkpoints_.replace_outdated_sidecar();
+  if (!defers_checkpoint || !lifecycle_.is_open()) co_return Status();
+  checkpoints_.replace_outdated_sidecar();
+  // Without a reserve, a disk that fills later would have no room for the file that frees it.
+  if (has_deleted_segments() && env_.data_dir->reserve().whole_bytes() == 0)
+    derived_files_.write_offset_checkpoints();
   co_return Status();
 }
 
