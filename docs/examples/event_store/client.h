@@ -19,7 +19,7 @@ struct Client {
 
   bool has_line() const { return input.find('\n') != std::string::npos; }
   bool is_ready() const { return socket >= 0 && has_line() && output.empty() && !is_waiting; }
-  short interest() const { return !output.empty() ? POLLOUT : has_line() ? 0 : POLLIN; }
+  short interest() const { return short(!output.empty() ? POLLOUT : has_line() ? 0 : POLLIN); }
 
   /// Ends the current request.
   void reply(const std::string& text) {
