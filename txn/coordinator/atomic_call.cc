@@ -239,8 +239,9 @@ void AtomicCall::end(bool commit, Step next) {
     if (is_id_clean_) id_->producer.identity = ended->next;
     resume(next, commit ? ended.status() : Status());
   };
+  // An abort must not overwrite the commit's receipt. Its own keeps markers out of recreated logs.
   id_->coordinator->ender().end(id_->producer, {.commit = commit, .until_complete = true}, on_ended,
-                                nullptr, commit ? receipt_ : nullptr);
+                                nullptr, commit ? receipt_ : std::make_shared<CommitReceipt>());
 }
 
 void AtomicCall::after_commit() {

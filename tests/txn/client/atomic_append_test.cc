@@ -234,7 +234,7 @@ TEST_P(AtomicAppends, WriteNothingWhileTheDiskIsFull) {
   EXPECT_EQ(state_log()->offsets().log_end, state_end);
 }
 
-TEST_P(AtomicAppends, CommitNoMarkerInALogThatReplacesADeletedOne) {
+TEST_P(AtomicAppends, WriteNoMarkerToALogThatReplacesADeletedOne) {
   const TopicPartition name = b_->name();
   int commits = 0;
   for (int rounds = 0; rounds < 40; ++rounds) {
@@ -244,11 +244,11 @@ TEST_P(AtomicAppends, CommitNoMarkerInALogThatReplacesADeletedOne) {
     ASSERT_OK(backend_.store->delete_log(name));
     b_ = backend_.store->open_log(name).value();
     await_results();
-    if (!results_.back().ok()) continue;
-    ++commits;
+    commits += results_.back().ok() ? 1 : 0;
     EXPECT_EQ(b_->offsets().log_end, 0) << rounds;
   }
   EXPECT_GT(commits, 0);
+  EXPECT_LT(commits, 40);
 }
 
 TEST_P(AtomicAppends, SpanShardsOnlyWithoutConditions) {

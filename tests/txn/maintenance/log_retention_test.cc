@@ -458,7 +458,6 @@ TEST(LogRetention, H017DeletingALogAndMakingItAgain) {
 TEST(LogRetention, H045AStartAboveTheRecoveredEndOpensEmptyThere) {
   LogOptions options;
   options.durability = Durability::kWritten;
-  options.sole_writer = true;  // so that the deletion does not sync the batches below it
   SimStore store;
   std::shared_ptr<Log> log = store.open_log(options);
   must_append(*log, make_batch({.producer_id = 7, .epoch = 0, .sequence = 0, .count = 60}));

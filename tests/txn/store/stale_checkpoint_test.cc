@@ -188,11 +188,33 @@ TEST_P(StaleCheckpoint, ATrimOfUnsyncedBatchesLeavesNoOutdatedProducer) {
   ASSERT_OK(log_->flush());
   must_append(*log_, batch(1));
   ASSERT_OK(log_->delete_records(2));
-  EXPECT_FALSE(has_start(2));
   machine_.lose_power();
   restart();
   EXPECT_EQ(log_->offsets().log_start, 2);
   EXPECT_OK(log_->append(batch(2)));
+}
+
+TEST_P(StaleCheckpoint, ATrimOfUnsyncedBatchesKeepsALaterAppendAndDelaysNoTruncation) {
+  ASSERT_OK(log_->close());
+  log_ = machine_.store().open_log_with(kLog, {.durability = Durability::kWritten}).value();
+  int done = 0;
+  const auto count = [&done](const auto& outcome) { done += outcome.ok() ? 1 : 0; };
+  const auto wait_for = [&](int calls) {
+    for (int i = 0; i < 1000 && done < calls; ++i)
+      machine_.store().poll(1000);
+    ASSERT_EQ(done, calls);
+  };
+  fill(*log_, 10);
+  log_->delete_records(-1, count);
+  log_->append(make_batch({}), {}, count);
+  wait_for(2);
+  EXPECT_EQ(log_->offsets().log_start, 10);
+
+  fill(*log_, 10);
+  log_->set_options(log_->options(), count);
+  log_->delete_records(15, count);
+  log_->truncate(18, count);
+  wait_for(5);
 }
 
 TEST_P(StaleCheckpoint, ATrimSurvivesInALogThatKafkaWasKilledOn) {

@@ -481,12 +481,6 @@ Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token ca
   const Offset start = offset == -1 ? high_watermark : offset;
   if (start <= high_watermark && producers_.is_above_batches(start))
     ONCELOG_CO_TRY(co_await producers_.before_starting_above_batches(start));
-  // A failure only leaves the start to the data directory's file.
-  if (start <= high_watermark && start > writer_.ends().durable_end() && lifecycle_.is_open() &&
-      may_defer_start(start)) {
-    std::ignore =
-        co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kDurable); });
-  }
   co_return co_await delete_below(offset);
 }
 
