@@ -64,5 +64,16 @@ TEST(PlanSwitch, KeepsTheHistoryUntilItsDeletionIsStored) {
   }
 }
 
+TEST(TierMode, AManifestDoesNotListTheUsersData) {
+  LogOptions off = options_of(4);
+  off.user_data = "two\nlines";
+  RemoteManifest manifest;
+
+  apply_edit(ManifestEdit::kEmptyForDeletion, off, 0, manifest);
+
+  EXPECT_TRUE(records_disabling(manifest));
+  EXPECT_FALSE(manifest.settings.contains("user.data"));
+}
+
 }  // namespace
 }  // namespace oncelog::testing::tier_mode

@@ -4,6 +4,7 @@
 
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/switch_record.h"
+#include "txn/log/settings/user_data.h"
 
 namespace oncelog {
 
@@ -48,7 +49,10 @@ void apply_edit(ManifestEdit edit, const LogOptions& next, Offset local_start,
   if (edit == ManifestEdit::kHold) return set_own_hold(manifest);
   if (edit == ManifestEdit::kEmptyIfAllLocal && manifest.start != local_start) return;
   reset_manifest(manifest, local_start);
-  if (edit == ManifestEdit::kEmptyForDeletion) manifest.settings = stored_config(next);
+  if (edit == ManifestEdit::kEmptyForDeletion) {
+    manifest.settings = stored_config(next);
+    manifest.settings.erase(kUserDataSetting);  // a line of the manifest cannot hold its bytes
+  }
 }
 
 }  // namespace oncelog
