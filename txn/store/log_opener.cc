@@ -784,10 +784,12 @@ Status LogOpener::load(Opening& opening) const {
   const bool is_read_only = loaded.read_only;
   // The recovery from another crash should neither repeat a long scan, nor renew the same
   // producers. After a failed sync, an appended start offset may be only in the page cache.
+  const bool has_appended_start =
+      loaded.is_start_from_sidecar && loaded.stored_sidecar.state_bytes > 0;
   const bool saves_scan =
-      !is_read_only && (loaded.has_unsaved_times || loaded.is_start_from_sidecar ||
+      !is_read_only && (loaded.has_unsaved_times || has_appended_start ||
                         loaded.report.bytes_scanned >= kScannedBytesWorthSaving);
-  if (loaded.is_start_from_sidecar) loaded.stored_sidecar.bytes = 0;
+  if (loaded.is_start_from_sidecar) loaded.stored_sidecar.bytes = 0;  // a save replaces it
   if (saves_scan) loaded.unsaved_bytes = 0;
 
   LogEnvironment environment = environment_;
