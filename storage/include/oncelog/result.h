@@ -71,7 +71,7 @@ enum class ErrorCode : std::uint8_t {
   kNotEnoughReplicas,
   // Errors of conditional and atomic appends.
   kOffsetConflict,  ///< the log does not end at the expected offset; `offset` is its end
-  kOutcomeUnknown,  ///< an atomic append is stored in all its logs or in none; read to find out
+  kOutcomeUnknown,  ///< an atomic append may be committed; reopen, then read to find out
 };
 
 /// The name that tools print: Kafka's where one exists, such as "OUT_OF_ORDER_SEQUENCE_NUMBER", and

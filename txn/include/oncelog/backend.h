@@ -84,9 +84,10 @@ struct Backend {
   static Result<Backend> open_at(const std::string& path,
                                  const std::vector<TopicOptions>& topics = {},
                                  std::function<void(const StoreEvent&)> listener = nullptr);
-  /// Durably appends to several logs, so that readers with kReadCommitted see all the records or
-  /// none, also after a crash. On disk it is a Kafka transaction, whose marker takes one more
-  /// offset in each log. The records are copied. A later append can overtake a call in progress.
+  /// Durably appends to several logs, and commits all the records or none, also after a crash.
+  /// On disk it is a Kafka transaction, whose marker takes one more offset in each log, and readers
+  /// with kReadCommitted see the logs change one after another. The records are copied. A later
+  /// append can overtake a call in progress.
   ///
   /// Errors, after which no such reader sees any of the records:
   /// - kInvalidArgument: the list or an entry's `records` is empty, a log is null, listed twice or

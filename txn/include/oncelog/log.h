@@ -272,7 +272,8 @@ class Log {
   /// Durably advances the log start offset and returns it. -1 means the high watermark. With
   /// `StoreOptions::background`, segments below it are deleted about a second later, and their
   /// files after file.delete.delay.ms. It costs one sync. In a replica, a tiered log or a store
-  /// with several data directories, it instead rewrites a file that lists every log.
+  /// with several data directories, or if the records are not durable yet, it instead rewrites a
+  /// file that lists every log.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is above the high watermark or below -1.

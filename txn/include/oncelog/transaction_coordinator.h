@@ -200,7 +200,7 @@ class TransactionCoordinator {
   /// - kInvalidTransactionTimeout: `timeout_ms` is not in 1..timeout_max_ms.
   /// - kCoordinatorLoading: no producer id can be allocated now.
   /// - kInvalidArgument: only one of the id and the epoch in `expected` is -1, or the transactional
-  ///   id starts with "oncelog.atomic-append-", which is reserved for Backend::append_atomically.
+  ///   id starts with "oncelog-atomic-append-", which is reserved for Backend::append_atomically.
   void init_producer(const InitProducer& request,
                      std::function<void(Result<ProducerIdentity>)> done);
   Result<ProducerIdentity> init_producer(const InitProducer& request);

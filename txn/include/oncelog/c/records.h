@@ -72,7 +72,7 @@ typedef struct oncelog_atomic_result {
 typedef void (*oncelog_atomic_callback)(void* context, const oncelog_error* error,
                                         const oncelog_atomic_result* results);
 
-/// Durably appends to several logs, so that ONCELOG_READ_COMMITTED sees all the records or none.
+/// Durably appends to several logs, and commits all the records or none.
 /// The optional `results` has room for `count` elements. Open the coordinator with
 /// `oncelog_backend_open` or `oncelog_backend_open_at`, which decides interrupted calls. Blocks.
 /// See oncelog::Backend::append_atomically.
