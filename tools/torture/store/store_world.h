@@ -231,7 +231,7 @@ struct Node {
   template <class Response = Status, class Done>
   std::function<void(Response)> track(Done done) {
     ++session.calls_in_flight;
-    return [this, done](const Response& response) {
+    return [this, done = std::move(done)](const Response& response) {
       --session.calls_in_flight;
       if (is_running()) done(response);
     };
