@@ -173,6 +173,20 @@ TEST_F(SavedProducers, ConcurrentDeletionsAboveTheBatchesDoNotWriteTheSnapshotAt
   log_ = nullptr;
 }
 
+TEST_F(SavedProducers, ADeletionAboveTheBatchesFlushesPastATruncationThatWaitsForIt) {
+  append_producer_and_wide_batch();
+  int finished = 0;
+  const auto count = [&finished](const auto& result) { finished += result.ok() ? 1 : 0; };
+  log_->truncate(2, count);
+  log_->append(batch({}, now()), {}, count);
+  log_->delete_records(2, count);
+  log_->truncate(3, count);
+  machine_.run_until_idle();
+  ASSERT_EQ(finished, 4);
+  EXPECT_EQ(log_->offsets().log_start, 2);
+  EXPECT_TRUE(send(1));
+}
+
 TEST_F(SavedProducers, ADeletionAboveTheBatchesKeepsThemWithoutTheSidecar) {
   append_producer_and_wide_batch();
   ASSERT_OK(log_->truncate(2));

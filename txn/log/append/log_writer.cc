@@ -156,6 +156,10 @@ void LogWriter::flush(Done done, FlushKind kind) {
              [this, kind, then = std::move(done)] { start_flush(then, kind); });
 }
 
+void LogWriter::flush_as_step(Done done) {
+  gate_.resume([this, then = std::move(done)] { start_flush(then, FlushKind::kDurable); });
+}
+
 void LogWriter::start_flush(Done done, FlushKind kind) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
   ONCELOG_ASSERT(lifecycle_.is_open());
@@ -170,10 +174,9 @@ void LogWriter::when_settled(Offset end, const Done& done) {
   if (acknowledged_end_ >= std::min(end, ends().accepted_end())) return done({});
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
   // A failed flush has started a reload or taken the log offline.
-  const Done on_flushed = [this, end, done](const Status& status) {
+  flush_as_step([this, end, done](const Status& status) {
     status.ok() ? done({}) : when_settled(end, done);
-  };
-  gate_.resume([this, on_flushed] { start_flush(on_flushed, FlushKind::kDurable); });
+  });
 }
 
 void LogWriter::when_acknowledged(Offset end, const Done& done) {

@@ -70,6 +70,9 @@ class LogWriter {
   /// Starts a sync of the segments that covers everything accepted so far.
   void start_sync();
   void flush(Done done, FlushKind kind);
+  /// A kDurable flush for an operation that is admitted. It passes the waiting operations, because
+  /// they may be waiting for that one.
+  void flush_as_step(Done done);
   /// Calls `done` once the appends accepted below `end` are below the acknowledged end, or a reload
   /// has discarded them.
   void when_settled(Offset end, const Done& done);

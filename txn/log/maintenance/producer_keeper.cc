@@ -60,7 +60,7 @@ Task<Status> ProducerKeeper::before_starting_above_batches(Offset start) {
   if (!log_.lifecycle.is_open() || !is_above_batches(start)) co_return Status();
   if (derived_files_.base_for(writer_.ends().accepted_end()) >= start) {
     const Status flushed =
-        co_await completion([&](const Done& done) { writer_.flush(done, FlushKind::kDurable); });
+        co_await completion([&](const Done& done) { writer_.flush_as_step(done); });
     co_return unless_disk_full(flushed);
   }
   const ProducerCopy producers(writer_.producers().producers());
