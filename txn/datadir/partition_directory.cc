@@ -16,12 +16,16 @@ namespace {
 Status empty_partition_directory(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
   for (const DirEntry& entry : entries) {
-    if (entry.type == FileType::kDirectory) {
+    const std::string path = directory + '/' + entry.name;
+    if (entry.type != FileType::kDirectory) {
+      ONCELOG_TRY(remove_throttled(files, path));
+    } else if (entry.name.starts_with(kTempPrefix)) {  // a log that was being created
+      ONCELOG_TRY(remove_partition_directory(files, path));
+    } else {
       return make_error(ErrorCode::kAlreadyExists,
                         "unexpected subdirectory in a deleted partition; not removed")
-          .at(directory + '/' + entry.name);
+          .at(path);
     }
-    ONCELOG_TRY(remove_throttled(files, directory + '/' + entry.name));
   }
   return {};
 }

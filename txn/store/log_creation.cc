@@ -22,28 +22,26 @@
 namespace oncelog {
 namespace {
 
-/// Depends only on the log, the clock and the disk, so that a simulated run repeats exactly.
-Result<std::string> unused_staging_path(Io& io, const DataDir& data_dir,
-                                        const TopicPartition& name) {
-  std::string seed = to_string(name);
+/// The name depends only on the log, the clock and the disk, so that a simulated run repeats
+/// exactly.
+Result<std::string> make_staging_directory(Io& io, const NewDirectory& first) {
+  const TopicPartition staging{"__oncelog_new", 0};
+  std::string seed = to_string(first.name);
   seed += std::to_string(io.clock().monotonic_ns());
   for (;; seed += '+') {
     const Hash128 hash = xxh3_128(std::as_bytes(std::span(seed)));
     const Uuid id{std::bit_cast<decltype(Uuid::bytes)>(hash)};
-    std::string path =
-        data_dir.path() + '/' + marked_directory_name(name, DirectoryState::kDeleting, hex_of(id));
-    const Result<FileStat> found = io.files().stat(path);
-    if (found.ok()) continue;
-    if (found.error().code != ErrorCode::kNotFound) return found.error();
-    return path;
+    std::string path = first.data_dir->path() + '/' +
+                       marked_directory_name(staging, DirectoryState::kDeleting, hex_of(id));
+    const Status made = io.files().make_directory(path);
+    if (made.ok()) return path;
+    if (made.error().code != ErrorCode::kAlreadyExists) return made.error();
   }
 }
 
-Status stage_new_directory(Io& io, FileSystem& files, bool shares_syncs, NewDirectory& directory) {
-  const DataDir& data_dir = *directory.data_dir;
-  ONCELOG_TRY_ASSIGN(const std::string path, unused_staging_path(io, data_dir, directory.name));
+Status stage_new_directory(FileSystem& files, bool shares_syncs, const NewDirectory& directory) {
+  const std::string& path = directory.path;
   ONCELOG_TRY(files.make_directory(path));
-  directory.path = path;
   for (const std::string& name : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
     ONCELOG_TRY(files.open(path + '/' + name, OpenMode::kCreateExclusive).status());
   if (directory.awaits_bucket) ONCELOG_TRY(mark_unconfirmed(files, path));
@@ -55,12 +53,10 @@ Status stage_new_directory(Io& io, FileSystem& files, bool shares_syncs, NewDire
   empty.active.unsynced_bytes_max = directory.unsynced_bytes_max;
   ONCELOG_TRY(write_file(files, path + '/' + std::string(kSidecarFile), encode_sidecar(empty),
                          !shares_syncs));
-  // Kafka loads a `-delete` directory before removing it, so even here the file must not be torn.
-  const std::string name(kPartitionMetadataFile);
-  const std::string text = encode_partition_metadata(directory.topic_id);
-  const auto bytes = std::as_bytes(std::span(text));
-  return shares_syncs ? prepare_file(files, path, name, bytes)
-                      : replace_file(files, path, name, bytes);
+  const std::string metadata = encode_partition_metadata(directory.topic_id);
+  ONCELOG_TRY(write_file(files, path + '/' + std::string(kPartitionMetadataFile),
+                         std::as_bytes(std::span(metadata)), !shares_syncs));
+  return shares_syncs ? Status() : files.sync_directory(path);
 }
 
 Status place_new_directory(FileSystem& files, const DataDir& data_dir, NewDirectory& directory) {
@@ -98,10 +94,8 @@ std::vector<NewDirectories> by_data_dir(const NewDirectories& directories) {
   return groups;
 }
 
-/// Makes the contents durable under temporary names. REQUIRES: all are in one data directory.
-void stage_together(Io& io, SharedSync& shared, const NewDirectories& directories) {
-  DataDir& data_dir = *directories.front()->data_dir;
-  // The checkpoint files can still list an earlier log of the same name.
+/// The checkpoint files can still list an earlier log of the same name.
+void erase_predecessors(DataDir& data_dir, const NewDirectories& directories) {
   NewDirectories waiting;
   for (NewDirectory* const directory : directories) {
     const bool was_listed = data_dir.lists(directory->name);
@@ -111,24 +105,26 @@ void stage_together(Io& io, SharedSync& shared, const NewDirectories& directorie
       waiting.push_back(directory);
   }
   if (!waiting.empty() && data_dir.dirty()) advance_all(waiting, data_dir.write());
+}
 
+/// Makes the contents durable below `staging`. REQUIRES: all are in its data directory.
+void stage_together(Io& io, SharedSync& shared, const std::string& staging,
+                    const NewDirectories& directories) {
+  const DataDir& data_dir = *directories.front()->data_dir;
   std::optional<SharedSync::Batch> batch;
   if (SharedSync::is_worthwhile(directories.size()))
     batch = shared.begin(data_dir.path(), data_dir.device());
   // The scheduler waits for the writeback of each file, which keeps the kernel from merging them.
   // That is worthwhile only if there are enough of them to delay commits.
   constexpr std::size_t kUnscheduledLogsMax = 128;
+  std::size_t staged = 0;
   advance_each(directories, [&](NewDirectory& one) {
+    one.path = staging + '/' + std::string(kTempPrefix) + std::to_string(staged++);
     ScheduledFiles files(io.files(), IoClass::kCreation);
     if (batch && directories.size() <= kUnscheduledLogsMax) files.bypass();
-    return stage_new_directory(io, files, batch.has_value(), one);
+    return stage_new_directory(files, batch.has_value(), one);
   });
-  if (!batch) return;
-  advance_all(directories, shared.sync(*batch));
-  advance_each(directories, [&](const NewDirectory& one) {
-    return place_file(io.files(), one.path, std::string(kPartitionMetadataFile));
-  });
-  advance_all(directories, shared.sync(*batch));
+  if (batch) advance_all(directories, shared.sync(*batch));
 }
 
 void place_durably(FileSystem& files, const NewDirectories& directories) {
@@ -160,19 +156,22 @@ void create_together(Io& io, SharedSync& shared,
     }
   }
 
-  for (const NewDirectories& group : by_data_dir(all))
-    stage_together(io, shared, group);
+  std::vector<std::string> stagings;
+  for (const NewDirectories& group : by_data_dir(all)) {
+    erase_predecessors(*group.front()->data_dir, group);
+    const Result<std::string> staging = make_staging_directory(io, *group.front());
+    advance_all(group, staging.status());
+    if (staging.ok()) stage_together(io, shared, stagings.emplace_back(*staging), group);
+  }
   place_durably(io.files(), first);
   advance_each(rest, [&](const NewDirectory& one) {
     return one.is_replica ? Status() : highest_for.at(&one)->status;
   });
   place_durably(io.files(), rest);
 
-  for (const NewDirectory* const directory : all) {
-    if (directory->is_placed || directory->path.empty()) continue;
-    // After a failure, the next startup removes it.
-    static_cast<void>(remove_partition_directory(io.files(), directory->path));
-  }
+  // After a failure, the next startup removes it.
+  for (const std::string& staging : stagings)
+    static_cast<void>(remove_partition_directory(io.files(), staging));
 }
 
 }  // namespace

@@ -1,8 +1,10 @@
 // Creates the directories of new logs, with shared flushes.
 //
-// Each is built under a `-delete` name, which oncelog and Kafka remove at startup, and renamed once
-// its contents are durable. A crash therefore leaves no log without its topic id, settings
-// and sidecar.
+// Each is built inside a `-delete` directory, which oncelog and Kafka remove at startup, and moved
+// out once its contents are durable. A crash therefore leaves no log without its topic id, settings
+// and sidecar. Kafka reads the files of a `-delete` directory, but not those of its subdirectories,
+// so they may be torn. Logs that are created together share one such directory, because each name
+// that a large data directory gains or loses costs a write request.
 //
 // Without a controller, a topic's partition count is its highest partition plus one. So the highest
 // new partition of each topic is durable before the others get their names. An interruption then
@@ -39,7 +41,7 @@ struct NewDirectory {
   bool is_tiered = false;
   bool awaits_bucket = false;  ///< see RemoteState
   bool is_replica = false;     ///< it is created even if the highest partition is not
-  std::string path = {};       ///< its latest path; empty if it was never created
+  std::string path = {};       ///< its latest path
   bool is_placed = false;      ///< it has its final name, durably only if `status` is ok
   Status status = {};
 };

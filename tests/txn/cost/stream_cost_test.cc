@@ -1,4 +1,5 @@
 // The I/O of a stream per user in one data directory, among ten logs and among a thousand.
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,6 +38,9 @@ class StreamCost : public ::testing::TestWithParam<int> {
       if (operation.kind == SimOperationKind::kWrite) cost_.written_bytes += operation.bytes;
       if (to_string(operation.kind).starts_with("sync")) ++cost_.syncs;
       if (operation.kind == SimOperationKind::kSyncFileSystem) ++file_system_syncs_;
+      const bool adds_name = operation.kind == SimOperationKind::kMakeDirectory ||
+                             operation.kind == SimOperationKind::kRename;
+      if (adds_name && std::ranges::count(operation.path, '/') == 2) ++new_names_;
     });
   }
   IoCost measure(const std::function<void()>& call) {
@@ -45,6 +49,7 @@ class StreamCost : public ::testing::TestWithParam<int> {
     while (machine_.io().executor().run_pending() > 0);
     cost_ = {};
     file_system_syncs_ = 0;
+    new_names_ = 0;
     call();
     machine_.run_until_idle();
     return cost_;
@@ -57,6 +62,7 @@ class StreamCost : public ::testing::TestWithParam<int> {
 
   IoCost cost_;
   int file_system_syncs_ = 0;
+  int new_names_ = 0;  // of the data directory; each changes a block of its own in a large one
   SimMachine machine_;
   std::vector<std::shared_ptr<Log>> logs_;
 };
@@ -137,7 +143,8 @@ TEST_P(StreamCost, FiftyWaitingCreationsAndThenDeletions) {
     }
     wait_for(pending);
   });
-  EXPECT_LE(creations.syncs, 3);
+  EXPECT_LE(creations.syncs, 2);
+  EXPECT_EQ(new_names_, kCalls + 1);
 
   pending = kCalls;
   const IoCost deletions = measure([&] {
