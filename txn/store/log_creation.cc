@@ -130,8 +130,11 @@ void stage_together(Io& io, SharedSync& shared, const std::string& staging,
 void place_durably(FileSystem& files, const NewDirectories& directories) {
   for (const NewDirectories& group : by_data_dir(directories)) {
     const DataDir& data_dir = *group.front()->data_dir;
+    const std::string staging = group.front()->path.substr(0, group.front()->path.rfind('/'));
     advance_each(group,
                  [&](NewDirectory& one) { return place_new_directory(files, data_dir, one); });
+    // On ext4 without a journal, fsck would otherwise keep the old name and remove the new one.
+    advance_all(group, files.sync_directory(staging));
     advance_all(group, files.sync_directory(data_dir.path()));
   }
 }

@@ -71,7 +71,7 @@ TEST_P(StreamCost, ANewLogAndItsFirstAppend) {
   const IoCost cost = measure([&] {
     ASSERT_OK(store().open_log({"new", 0}).value()->append(small_batch()));
   });
-  EXPECT_LE(cost.syncs, 6);
+  EXPECT_LE(cost.syncs, 7);
   EXPECT_LE(cost.written_bytes, 8000);
   EXPECT_EQ(file_system_syncs_, 0);
 }
@@ -143,7 +143,7 @@ TEST_P(StreamCost, FiftyWaitingCreationsAndThenDeletions) {
     }
     wait_for(pending);
   });
-  EXPECT_LE(creations.syncs, 2);
+  EXPECT_LE(creations.syncs, 3);
   EXPECT_EQ(new_names_, kCalls + 1);
 
   pending = kCalls;
