@@ -196,8 +196,9 @@ Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
     const std::optional<Offset> before = rest.from;
     Result<Offset> next = refreshing<Offset>([&]() -> Result<Offset> {
       if (last) ONCELOG_TRY(check_not_replaced(view_, *last));
-      // Only a view that has grown gets an end. In another, that would hide the loss of its tail.
-      if (visible_end(offsets_, options.isolation) > first_end)
+      // Without `last`, the read goes on to the new end, because a compaction may have removed a
+      // record in favour of one there. In a view that has not grown, an end would hide a lost tail.
+      if (options.last && visible_end(offsets_, options.isolation) > first_end)
         rest.end = std::min(first_end, options.end.value_or(kUnlimited));
       return read_view(rest, visit_once);
     });

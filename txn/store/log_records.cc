@@ -114,20 +114,29 @@ void Log::append_records(const std::vector<RecordInput>& records, const AppendOp
 
 Result<Offset> Log::read(const RecordReadOptions& options, const RecordVisitor& visit) const {
   ONCELOG_TRY(with_log_name(name(), check_read_arguments(options, visit)));
+  RecordReadOptions rest = options;
   bool has_visited = false;
+  bool wants_more = true;
   const RecordVisitor note_visit = [&](const RecordView& record) {
     has_visited = true;
-    return visit(record);
+    if (rest.count) --*rest.count;
+    return wants_more = visit(record);
   };
+  const auto current_end = [&] { return limit_of(options.isolation, core_->view().offsets()); };
   for (;;) {
+    const std::uint64_t generation = core_->view().generation();
     const Offset start = offsets().log_start;
-    OpenLogBatches batches(*this, options.isolation, start,
-                           limit_of(options.isolation, core_->view().offsets()));
-    Result<Offset> next = read_selected(batches, options, note_visit);
+    OpenLogBatches batches(*this, options.isolation, start, current_end());
+    Result<Offset> next = read_selected(batches, RecordReadOptions(rest), note_visit);
+    // A compaction may have removed a record in favour of one that was appended during the read.
+    if (next.ok() && wants_more && !options.last && core_->view().generation() != generation &&
+        *next < current_end() && core_->options().cleanup_compact) {
+      rest.from = *next;
+      continue;
+    }
     const bool has_lost_start = !next.ok() && next.error().code == ErrorCode::kOffsetOutOfRange &&
                                 offsets().log_start > start;
-    if (!has_lost_start || options.from || has_visited)
-      return with_log_name(name(), std::move(next));
+    if (!has_lost_start || rest.from || has_visited) return with_log_name(name(), std::move(next));
   }
 }
 

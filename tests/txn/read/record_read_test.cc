@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -210,9 +211,35 @@ TEST_F(RecordRead, AViewThatRefreshesBeforeTheFirstVisitSelectsAgain) {
   EXPECT_EQ(outcome_of_read(*view, {.last = 5}), (ReadOutcome{{200, 201}, 202}));
 }
 
+TEST_F(RecordRead, ACompactionDuringTheReadHidesNoKey) {
+  const std::string value(3000, 'v');
+  const auto put = [&](const std::string& key) {
+    ASSERT_OK(log().append_record({.key = key, .value = value}));
+    ASSERT_OK(log().roll());
+  };
+  const std::set<std::string> keys{"a", "b", "c", "d", "e", "f"};
+  const auto expect_all_keys = [&](auto& reader) {
+    std::set<std::string> seen;
+    ASSERT_OK(reader.read({}, [&](const RecordView& record) {
+      if (seen.empty()) {
+        put("f");
+        EXPECT_OK(log().compact());
+      }
+      seen.emplace(record.key_string());
+      return true;
+    }));
+    EXPECT_EQ(seen, keys);
+  };
+  for (const std::string& key : keys)
+    put(key);
+
+  expect_all_keys(log());
+  expect_all_keys(*world_.view());
+}
+
 TEST(ReadOnlyRecordRead, ARefreshAfterAVisitContinuesTheSameSelection) {
   for (const auto& [options, expected] : std::vector<std::pair<RecordReadOptions, ReadOutcome>>{
-           {{}, {offsets_between(0, 8), 8}},
+           {{}, {offsets_between(0, 9), 9}},
            {{.count = 5}, {offsets_between(0, 5), 5}},
            {{.last = 7}, {offsets_between(1, 8), 8}},
            {{.end = 7, .count = 9, .last = 6}, {offsets_between(1, 7), 7}}}) {
