@@ -537,7 +537,8 @@ void LogCore::apply_options(const LogOptions& options) {
   }
   appender_.update_writer_options();
   writer_.producers().set_options(producer_options_of(metadata_.options()));
-  writer_.update_high_watermark();
+  // Until a reload has succeeded, the writer's ends can be those from before a truncation.
+  if (lifecycle_.is_open()) writer_.update_high_watermark();
   writer_.publish();
   if (metadata_.options().durability != Durability::kDurable || !lifecycle_.is_open()) return;
   // A durable log must have a sync pending for all accepted data, because retried appends and

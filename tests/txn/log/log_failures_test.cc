@@ -224,6 +224,21 @@ TEST(LogFailure, ATruncationDuringAFullDiskStillHappens) {
   EXPECT_EQ(must_append(*log, sequenced(3)), 3);
 }
 
+TEST(LogFailure, SettingsChangeWhileAFullDiskHoldsUpATruncation) {
+  SimStore store;
+  std::shared_ptr<Log> log = store.open_log();
+  for (Sequence i = 0; i < 3; ++i)
+    must_append(*log, sequenced(i));
+  ASSERT_TRUE(
+      store.faults().add({.on = FaultPoint::kWrite, .times = -1, .sys_errno = ENOSPC}).ok());
+  ASSERT_FALSE(log->truncate(1).ok());
+  store.faults().clear();
+
+  EXPECT_TRUE(log->configure({{"retention.ms", "1000"}}).ok());
+  EXPECT_LE(log->offsets().high_watermark, 1);
+  EXPECT_EQ(must_append(*log, sequenced(1)), 1);
+}
+
 // The files were cut, or some of them, and then the disk was full. The log went on from its old end
 // and left a hole in the offsets, or, cut below the recovery point it had, called itself damaged.
 TEST(LogFailure, ATruncationThatAFullDiskStoppedIsFinishedBeforeTheLogGoesOn) {
