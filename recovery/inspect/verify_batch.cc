@@ -8,7 +8,7 @@
 #include "recovery/analysis/replay.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/format/record.h"
-#include "storage/format/record_skim.h"
+#include "storage/format/record_check.h"
 
 namespace oncelog {
 namespace {
@@ -41,7 +41,9 @@ Status check_records(const ScannedBatch& batch) {
   if (batch.header.magic < 2) return read_records_of(batch.bytes).status();
   ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
   ONCELOG_TRY_ASSIGN(const PlainRecords plain, plain_records(view, {}));
-  if (skim_records(plain.bytes, batch.header)) return {};
+  if (batch.header.record_count >= 0 && check_stored_records(batch.header, plain.bytes).ok())
+    return {};
+  // The report has the error that a consumer would get, and offsets instead of deltas.
   ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(view));
   Offset before = batch.header.base_offset - 1;
   for (;;) {

@@ -142,7 +142,8 @@ Status validate_replica(std::span<const std::byte> rest, const ValidationRules& 
   while (!rest.empty()) {
     ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(rest));
     ONCELOG_TRY(check_offsets(batch.header(), expected_offset));
-    ONCELOG_TRY(check_stored_records(batch));
+    if (batch.header().codec_bits() == 0)
+      ONCELOG_TRY(check_stored_records(batch.header(), batch.payload()));
     ONCELOG_TRY_ASSIGN(const auto marker, marker_of(batch, rules.limits));
     add_batch(out, {batch.header(), marker,
                     rules.hashes_content ? hash_content(batch, rules.limits) : kNoContentHash});

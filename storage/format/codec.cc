@@ -4,14 +4,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <string>
+#include <utility>
 
 #include "storage/format/codec_streams.h"
 
 namespace oncelog {
 namespace {
-
-constexpr std::size_t kFirstRoomBytes = std::size_t{16} << 10;
-constexpr std::size_t kSinglePassBytesMax = std::size_t{8} << 20;
 
 Status run_decompressor(Codec codec, std::span<const std::byte> bytes,
                         const DecompressOptions& options, BoundedOutput& out) {
@@ -32,32 +30,43 @@ Status run_decompressor(Codec codec, std::span<const std::byte> bytes,
 
 }  // namespace
 
+void BoundedOutput::make_room(std::size_t count) {
+  if (count <= buffer_.size() - used_ || is_restarted()) return;
+  if (used_ + count > kSinglePassBytesMax) discarded_ += std::exchange(used_, 0);
+  if (count <= buffer_.size() - used_) return;
+  if (used_ == 0) grown_.reset();  // frees the old buffer first
+  const std::size_t size =
+      std::max(used_ + count, std::min(2 * buffer_.size(), kSinglePassBytesMax));
+  auto larger = std::make_unique_for_overwrite<std::byte[]>(size);
+  std::copy_n(buffer_.data(), used_, larger.get());
+  grown_ = std::move(larger);
+  buffer_ = {grown_.get(), size};
+}
+
 std::span<std::byte> BoundedOutput::room() {
-  if (used_ == bytes_.size()) {
-    if (used_ >= kSinglePassBytesMax) {
-      discarded_ += std::exchange(used_, 0);
-    } else {
-      bytes_.resize(std::min(std::max(kFirstRoomBytes, used_ * 2), bytes_max_ + 1));
-    }
-  }
-  return std::span(bytes_).subspan(used_, std::min(left() + 1, bytes_.size() - used_));
+  make_room(1);
+  return buffer_.subspan(used_, std::min(left() + 1, buffer_.size() - used_));
 }
 
 std::span<std::byte> BoundedOutput::block_room(std::size_t count) {
-  room_end_ = std::max(room_end_, written() + count);
-  if (used_ + count > std::max(bytes_.size(), kSinglePassBytesMax)) {
-    discarded_ += std::exchange(used_, 0);
-    if (count > bytes_.capacity()) bytes_ = std::vector<std::byte>();
-  }
-  if (used_ + count > bytes_.size()) bytes_.resize(used_ + count);
-  return std::span(bytes_).subspan(used_, count);
+  make_room(count);
+  return buffer_.subspan(used_, std::min(count, buffer_.size() - used_));
 }
 
 void BoundedOutput::restart() {
-  bytes_ = std::vector<std::byte>();  // frees the old buffer first
-  bytes_.resize(std::max(room_end_, written() + 1));
+  // liblz4 applies stricter rules near the end of its space, and both passes must agree.
+  constexpr std::size_t kSpareBytes = 64;
+  grown_.reset();  // frees the old buffer first
+  measured_.resize(written() + kSpareBytes);
+  buffer_ = measured_;
   discarded_ = 0;
   used_ = 0;
+}
+
+std::vector<std::byte> BoundedOutput::take() && {
+  if (!is_restarted()) return {buffer_.data(), buffer_.data() + used_};
+  measured_.resize(used_);
+  return std::move(measured_);
 }
 
 Error codec_error(Codec codec, const std::string& what) {

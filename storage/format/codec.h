@@ -1,6 +1,7 @@
 // Compression of the records of one batch: gzip, snappy, lz4 and zstd as Kafka frames them.
 //
 // FORMAT  One compressed stream per batch, covering the records but not the header.
+// THREADS  any. Each thread keeps less than 2 MiB between calls, until it ends.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +26,8 @@ struct DecompressOptions {
 
 /// Decompresses a whole stream. Returns kCorruptBatch if it is invalid, truncated, or expands to
 /// more than `bytes_max`. Trailing bytes are ignored where Kafka ignores them. Memory use follows
-/// the actual output, never a size that the stream claims.
+/// the actual output, never a size that the stream claims, and the result has at most 64 bytes of
+/// spare capacity.
 Result<std::vector<std::byte>> decompress(Codec codec, std::span<const std::byte> bytes,
                                           const DecompressOptions& options);
 

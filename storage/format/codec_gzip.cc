@@ -7,6 +7,7 @@
 #include <zlib.h>
 
 #include "storage/base/assert.h"
+#include "storage/base/igzip.h"
 #include "storage/format/codec_streams.h"
 
 namespace oncelog::gzip {
@@ -31,10 +32,34 @@ struct InflateStream {
   z_stream z{};
 };
 
+/// Decodes the form that Kafka's clients write: one member, without optional header fields. Returns
+/// false if zlib must decide, which is therefore the source of every error.
+bool try_plain_member(std::span<const std::byte> bytes, BoundedOutput& out) {
+  constexpr std::uint32_t kMagicMethodAndFlags = 0x00088b1f;
+  constexpr std::size_t kMemberHeaderBytes = 10;
+  constexpr std::size_t kTrailerBytes = 8;       // the CRC and the size of the output
+  constexpr std::size_t kOutputBytesMin = 1536;  // for less, ISA-L's setup costs more than it saves
+  if (bytes.size() <= kMemberHeaderBytes + kTrailerBytes ||
+      load_le32(bytes) != kMagicMethodAndFlags)
+    return false;
+  const std::size_t size = load_le32(bytes.last(4));
+  if (size < kOutputBytesMin || size > std::min(out.left(), BoundedOutput::kSinglePassBytesMax))
+    return false;
+  const auto stream = bytes.first(bytes.size() - kTrailerBytes).subspan(kMemberHeaderBytes);
+  const std::span<std::byte> room = out.block_room(size);
+  const std::optional<Inflated> inflated = try_inflate(stream, room);
+  if (!inflated || inflated->read_bytes != stream.size() || inflated->written_bytes != size ||
+      gzip_crc(room) != load_le32(bytes.last(kTrailerBytes)))
+    return false;
+  out.wrote(size);
+  return true;
+}
+
 }  // namespace
 
 Status decompress(std::span<const std::byte> bytes, const DecompressOptions& options,
                   BoundedOutput& out) {
+  if (try_plain_member(bytes, out)) return {};
   InflateStream stream;
   z_stream& z = stream.z;
   if (inflateInit2(&z, kWindowBits) != Z_OK) return codec_error(Codec::kGzip, "out of memory");

@@ -35,14 +35,6 @@ constexpr std::size_t kContentSizeBytes = 8;
 constexpr std::size_t kRatioMax = 256;
 constexpr std::size_t kRatioSlack = 64;
 
-std::uint32_t load_le32(std::span<const std::byte> bytes) {
-  std::uint32_t out = 0;
-  for (unsigned i = 0; i < 4; ++i) {
-    out |= std::to_integer<std::uint32_t>(bytes[i]) << (8 * i);
-  }
-  return out;
-}
-
 struct FrameHeader {
   std::size_t bytes = 0;
   std::size_t block_bytes_max = 0;
@@ -86,14 +78,17 @@ Result<FrameHeader> parse_header(std::span<const std::byte> bytes, bool ignore_c
 Status add_block(std::span<const std::byte> block, bool stored, std::size_t block_bytes_max,
                  BoundedOutput& out) {
   if (stored) {
-    std::ranges::copy(block, out.block_room(block.size()).begin());
+    const std::span<std::byte> room = out.block_room(block.size());
+    if (room.size() < block.size()) return lz4_error("corrupt block");
+    std::ranges::copy(block, room.begin());
     out.wrote(block.size());
     return {};
   }
-  const std::size_t room = std::min(block_bytes_max, block.size() * kRatioMax + kRatioSlack);
-  const int size = LZ4_decompress_safe(reinterpret_cast<const char*>(block.data()),
-                                       reinterpret_cast<char*>(out.block_room(room).data()),
-                                       static_cast<int>(block.size()), static_cast<int>(room));
+  const std::span<std::byte> room =
+      out.block_room(std::min(block_bytes_max, block.size() * kRatioMax + kRatioSlack));
+  const int size = LZ4_decompress_safe(
+      reinterpret_cast<const char*>(block.data()), reinterpret_cast<char*>(room.data()),
+      static_cast<int>(block.size()), static_cast<int>(room.size()));
   if (size < 0) return lz4_error("corrupt block");
   out.wrote(static_cast<std::size_t>(size));
   return {};

@@ -40,8 +40,9 @@ Status add_block(std::span<const std::byte> block, BoundedOutput& out, std::int6
   if (bytes_max < 0 || size > out.left()) {
     return codec_overflow(Codec::kSnappy, bytes_max);
   }
-  if (!snappy::RawUncompress(chars(block), block.size(),
-                             reinterpret_cast<char*>(out.block_room(size).data()))) {
+  const std::span<std::byte> room = out.block_room(size);
+  if (room.size() < size ||
+      !snappy::RawUncompress(chars(block), block.size(), reinterpret_cast<char*>(room.data()))) {
     return codec_error(Codec::kSnappy, "corrupt block");
   }
   out.wrote(size);

@@ -7,64 +7,13 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/format/record_fields.h"
 
 namespace oncelog {
 namespace {
 
-/// Out of line, so that the parser's success path stays short.
-[[gnu::cold, gnu::noinline]] Failure malformed_record(const char* what) {
-  return Failure(make_error(ErrorCode::kInvalidRecord, what));
-}
-
-// The optionals of the parser are not const. GCC would keep a const one in memory, and the copies
-// would then take half of the parser's time.
-
-/// Reads a varint length and that many bytes. A length of -1 means null.
-Result<OptionalBytes> take_nullable(ByteCursor& cursor, RecordRules rules, const char* what) {
-  auto length = cursor.varint();
-  if (!length) return malformed_record(what);
-  if (*length < 0) {
-    if (*length != -1 && rules == RecordRules::kStrict) return malformed_record(what);
-    return OptionalBytes{};
-  }
-  auto bytes = cursor.bytes(*length);
-  if (!bytes) return malformed_record(what);
-  return bytes;
-}
-
-std::string_view as_text(std::span<const std::byte> bytes) {
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
 std::span<const std::byte> as_bytes(std::string_view text) {
   return std::as_bytes(std::span(text.data(), text.size()));
-}
-
-/// Returns the header count.
-Result<std::int32_t> take_headers(ByteCursor& cursor, RecordRules rules,
-                                  std::vector<RecordHeaderView>* headers,
-                                  std::int32_t collected_max) {
-  auto count = cursor.varint();
-  if (!count) return malformed_record("header count is truncated");
-  // Each header takes at least two bytes, so an inflated count is caught before any allocation.
-  if (*count < 0 || static_cast<std::size_t>(*count) > cursor.left() / 2) {
-    return malformed_record("header count is negative or exceeds the remaining bytes");
-  }
-  if (headers != nullptr) {
-    if (*count > collected_max) return count_limit_error("headers", collected_max);
-    headers->reserve(static_cast<std::size_t>(*count));
-  }
-  for (std::int32_t i = 0; i < *count; ++i) {
-    auto key_length = cursor.varint();
-    if (!key_length) return malformed_record("header key length is invalid");
-    auto key = cursor.bytes(*key_length);
-    if (!key)
-      return malformed_record("header key length is negative or exceeds the remaining bytes");
-    ONCELOG_TRY_ASSIGN(const OptionalBytes value,
-                       take_nullable(cursor, rules, "header value length is invalid"));
-    if (headers != nullptr) headers->push_back({as_text(*key), value});
-  }
-  return *count;
 }
 
 std::size_t nullable_bytes(const OptionalBytes& bytes) {
@@ -79,40 +28,69 @@ void append_nullable(std::vector<std::byte>& out, const OptionalBytes& bytes) {
 
 }  // namespace
 
-[[gnu::flatten]] Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
-                                                  std::vector<RecordHeaderView>* headers,
-                                                  std::int32_t collected_max) {
-  if (headers != nullptr) headers->clear();
-  auto length = cursor.varint();
-  if (!length) return malformed_record("length is truncated or invalid");
-  auto whole = cursor.bytes(*length);
-  if (!whole) return malformed_record("length is negative or exceeds the remaining bytes");
+const char* describe(RecordFault fault) {
+  switch (fault) {
+    case RecordFault::kLength:
+      return "length is truncated or invalid";
+    case RecordFault::kLengthRange:
+      return "length is negative or exceeds the remaining bytes";
+    case RecordFault::kAttributes:
+      return "attributes are missing";
+    case RecordFault::kTimestampDelta:
+      return "timestamp delta is invalid";
+    case RecordFault::kOffsetDelta:
+      return "offset delta is invalid";
+    case RecordFault::kKey:
+      return "key length is invalid";
+    case RecordFault::kValue:
+      return "value length is invalid";
+    case RecordFault::kHeaderCount:
+      return "header count is truncated";
+    case RecordFault::kHeaderCountRange:
+      return "header count is negative or exceeds the remaining bytes";
+    case RecordFault::kHeaderKey:
+      return "header key length is invalid";
+    case RecordFault::kHeaderKeyRange:
+      return "header key length is negative or exceeds the remaining bytes";
+    case RecordFault::kHeaderValue:
+      return "header value length is invalid";
+    case RecordFault::kNone:
+    case RecordFault::kHeaderLimit:
+    case RecordFault::kUnusedBytes:
+      break;
+  }
+  ONCELOG_ASSERT(fault == RecordFault::kUnusedBytes);
+  return "length is larger than its fields";
+}
 
-  ByteCursor body(*whole);
-  if (!body.byte()) return malformed_record("attributes are missing");
-  ParsedRecord out;
-  auto timestamp_delta = body.varlong();
-  if (!timestamp_delta) return malformed_record("timestamp delta is invalid");
-  out.timestamp_delta = *timestamp_delta;
-  auto offset_delta = body.varint();
-  if (!offset_delta) return malformed_record("offset delta is invalid");
-  out.offset_delta = *offset_delta;
-  ONCELOG_TRY_ASSIGN(out.key, take_nullable(body, rules, "key length is invalid"));
-  ONCELOG_TRY_ASSIGN(out.value, take_nullable(body, rules, "value length is invalid"));
-  ONCELOG_TRY_ASSIGN(out.header_count, take_headers(body, rules, headers, collected_max));
-  if (body.left() != 0) return malformed_record("length is larger than its fields");
+FieldCursor::LongNumber FieldCursor::long_number(std::span<const std::byte> bytes,
+                                                 bool is_varlong) {
+  ByteCursor cursor(bytes);
+  const std::optional<std::int64_t> value =
+      is_varlong ? cursor.varlong() : std::optional<std::int64_t>(cursor.varint());
+  if (!value) return {};
+  return {*value, bytes.size() - cursor.left()};
+}
+
+Result<ParsedRecord> take_record(ByteCursor& cursor, RecordRules rules,
+                                 std::vector<RecordHeaderView>* headers,
+                                 std::int32_t collected_max) {
+  if (headers != nullptr) headers->clear();
+  Result<ParsedRecord> out = ParsedRecord();
+  FieldCursor fields(cursor.rest());
+  const RecordFault fault = parse_record(fields, rules, *out, headers, collected_max);
+  cursor = ByteCursor(fields.rest());
+  if (fault != RecordFault::kNone) [[unlikely]] {
+    out = fault == RecordFault::kHeaderLimit
+              ? count_limit_error("headers", collected_max)
+              : make_error(ErrorCode::kInvalidRecord, describe(fault));
+  }
   return out;
 }
 
 Error count_limit_error(const char* items, std::int32_t limit) {
   return make_error(ErrorCode::kMessageTooLarge,
                     "batch exceeds the limit of " + std::to_string(limit) + ' ' + items);
-}
-
-TimestampMs record_timestamp(const BatchHeader& batch, std::int64_t timestamp_delta) {
-  if (batch.timestamp_type() == TimestampType::kLogAppendTime) return batch.max_timestamp;
-  return static_cast<TimestampMs>(static_cast<std::uint64_t>(batch.base_timestamp) +
-                                  static_cast<std::uint64_t>(timestamp_delta));
 }
 
 void append_with_timestamp(std::vector<std::byte>& out, std::span<const std::byte> stored,

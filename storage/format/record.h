@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "oncelog/record_batch.h"
@@ -45,7 +46,7 @@ struct ParsedRecord {
   std::int32_t offset_delta = 0;
   OptionalBytes key = std::nullopt;
   OptionalBytes value = std::nullopt;
-  std::int32_t header_count = 0;  ///< set by `take_record`
+  std::int32_t header_count = 0;  ///< set by the parser
 };
 
 /// Reads one record from the cursor. Always validates its headers, and replaces the content of
@@ -60,7 +61,29 @@ Error count_limit_error(const char* items, std::int32_t limit);
 
 /// A record's timestamp: the batch's maximum under LogAppendTime, otherwise the base timestamp plus
 /// the delta. The sum wraps on overflow, as in Kafka.
-TimestampMs record_timestamp(const BatchHeader& batch, std::int64_t timestamp_delta);
+inline TimestampMs record_timestamp(const BatchHeader& batch, std::int64_t timestamp_delta) {
+  if (batch.timestamp_type() == TimestampType::kLogAppendTime) return batch.max_timestamp;
+  return static_cast<TimestampMs>(static_cast<std::uint64_t>(batch.base_timestamp) +
+                                  static_cast<std::uint64_t>(timestamp_delta));
+}
+
+/// Calls `visit(RecordView&&)` for each record of a batch, and returns the decompressed bytes that
+/// the views may point into. Errors: those of `read_records`.
+template <class Visit>
+Result<std::vector<std::byte>> visit_records(const RecordBatchView& batch,
+                                             const DecompressLimits& limits, const Visit& visit) {
+  ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(batch, limits));
+  for (std::int32_t count = 0;; ++count) {
+    Result<std::optional<RecordView>> next = reader.next();
+    if (!next.ok()) return std::move(next).failure();
+    if (!*next) return std::move(reader).release_storage();
+    if (count >= limits.records_max) {
+      return count_limit_error("records", limits.records_max)
+          .with_offset(batch.header().base_offset);
+    }
+    visit(std::move(**next));
+  }
+}
 
 /// Appends a copy of the encoded record `stored` with a different timestamp delta.
 /// REQUIRES: `take_record` accepted `stored`.

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "storage/base/varint.h"
 #include "storage/format/batch_header.h"
 #include "storage/format/codec.h"
 #include "storage/format/record.h"
+#include "storage/format/record_fields.h"
 #include "storage/format/sequence.h"
 
 namespace oncelog {
@@ -21,6 +21,22 @@ Error at_record(Error error, const BatchHeader& header, std::int32_t index) {
   error.message = "record " + std::to_string(index) + " of " + std::to_string(header.record_count) +
                   ": " + error.message;
   return std::move(error).with_offset(header.base_offset);
+}
+
+/// Out of line, so that the success path of `next` stays short.
+[[gnu::cold, gnu::noinline]] Failure record_failure(RecordFault fault, const BatchHeader& header,
+                                                    std::int32_t index, std::int32_t headers_max) {
+  return Failure(at_record(fault == RecordFault::kHeaderLimit
+                               ? count_limit_error("headers", headers_max)
+                               : make_error(ErrorCode::kInvalidRecord, describe(fault)),
+                           header, index));
+}
+
+[[gnu::cold, gnu::noinline]] Failure trailing_bytes_failure(std::size_t bytes,
+                                                            const BatchHeader& header) {
+  return Failure(at_record(make_error(ErrorCode::kInvalidRecord,
+                                      std::to_string(bytes) + " bytes follow the last record"),
+                           header, header.record_count));
 }
 
 }  // namespace
@@ -76,51 +92,41 @@ Result<RecordReader> RecordReader::open(const RecordBatchView& batch,
   return out;
 }
 
-Result<std::optional<RecordView>> RecordReader::next() {
+// The record is built in the result, because moving it there would take longer than parsing it.
+[[gnu::flatten]] Result<std::optional<RecordView>> RecordReader::next() {
+  Result<std::optional<RecordView>> out = std::optional<RecordView>();
   if (read_count_ == header_.record_count) {
-    if (rest_.empty()) return std::optional<RecordView>{};
-    return at_record(make_error(ErrorCode::kInvalidRecord,
-                                std::to_string(rest_.size()) + " bytes follow the last record"),
-                     header_, read_count_);
+    if (!rest_.empty()) out = trailing_bytes_failure(rest_.size(), header_);
+    return out;
   }
-  ByteCursor cursor(rest_);
-  RecordView out;
-  const std::int32_t headers_left = headers_max_ - header_count_;
-  auto parsed = take_record(cursor, RecordRules::kAsStored, &out.headers, headers_left);
-  if (!parsed.ok()) {
-    const bool over_limit = parsed.error().code == ErrorCode::kMessageTooLarge;
-    return at_record(over_limit ? count_limit_error("headers", headers_max_) : parsed.error(),
-                     header_, read_count_);
+  RecordView& record = out->emplace();
+  FieldCursor cursor(rest_);
+  ParsedRecord parsed;
+  const RecordFault fault = parse_record(cursor, RecordRules::kAsStored, parsed, &record.headers,
+                                         headers_max_ - header_count_);
+  if (fault != RecordFault::kNone) {
+    out = record_failure(fault, header_, read_count_, headers_max_);
+    return out;
   }
-  header_count_ += parsed->header_count;
+  header_count_ += parsed.header_count;
   rest_ = cursor.rest();
   ++read_count_;
 
-  out.offset =
+  record.offset =
       static_cast<Offset>(static_cast<std::uint64_t>(header_.base_offset) +
-                          static_cast<std::uint64_t>(std::int64_t{parsed.value().offset_delta}));
-  out.timestamp = record_timestamp(header_, parsed.value().timestamp_delta);
-  if (header_.base_sequence >= 0) {
-    out.sequence = increment_sequence(header_.base_sequence, parsed.value().offset_delta);
-  }
-  out.key = parsed.value().key;
-  out.value = parsed.value().value;
-  return std::optional<RecordView>(std::move(out));
+                          static_cast<std::uint64_t>(std::int64_t{parsed.offset_delta}));
+  record.timestamp = record_timestamp(header_, parsed.timestamp_delta);
+  if (header_.base_sequence >= 0)
+    record.sequence = increment_sequence(header_.base_sequence, parsed.offset_delta);
+  if (parsed.key) record.key.emplace(parsed.key->data(), parsed.key->size());
+  if (parsed.value) record.value.emplace(parsed.value->data(), parsed.value->size());
+  return out;
 }
 
 Result<Records> read_records(const RecordBatchView& batch, const DecompressLimits& limits) {
-  ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(batch, limits));
   Records out;
-  while (true) {
-    ONCELOG_TRY_ASSIGN(std::optional<RecordView> record, reader.next());
-    if (!record) break;
-    if (std::ssize(out.records) >= limits.records_max) {
-      return count_limit_error("records", limits.records_max)
-          .with_offset(batch.header().base_offset);
-    }
-    out.records.push_back(*std::move(record));
-  }
-  out.storage = std::move(reader).release_storage();
+  const auto keep = [&out](RecordView&& record) { out.records.push_back(std::move(record)); };
+  ONCELOG_TRY_ASSIGN(out.storage, visit_records(batch, limits, keep));
   return out;
 }
 

@@ -12,6 +12,7 @@
 #include "storage/format/batch_header.h"
 #include "storage/format/codec.h"
 #include "storage/format/record.h"
+#include "storage/format/record_fields.h"
 
 namespace oncelog {
 namespace {
@@ -44,6 +45,10 @@ class BadRecords {
 
 Error bad_record(std::int32_t index, const std::string& what) {
   return make_error(ErrorCode::kInvalidRecord, "record " + std::to_string(index) + ": " + what);
+}
+
+Error bad_offset_delta(std::int32_t index, std::int32_t delta) {
+  return bad_record(index, "offset delta is " + std::to_string(delta));
 }
 
 Error trailing_bytes_error(std::size_t bytes) {
@@ -92,18 +97,17 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
   BadRecords invalid_timestamp;
   TimestampMs first_invalid_ms = kNoTimestamp;
   std::int64_t header_count = 0;
-  ByteCursor cursor(out.plain);
+  FieldCursor cursor(out.plain);
   for (std::int32_t i = 0; i < header.record_count; ++i) {
-    auto record = take_record(cursor, RecordRules::kStrict, nullptr);
-    if (!record.ok()) return bad_record(i, record.error().message);
-    if (record->offset_delta != i) {
-      return bad_record(i, "offset delta is " + std::to_string(record->offset_delta));
-    }
-    const TimestampMs timestamp = record_timestamp(header, record->timestamp_delta);
-    header_count += record->header_count;
+    ParsedRecord record;
+    const RecordFault fault = parse_record(cursor, RecordRules::kStrict, record);
+    if (fault != RecordFault::kNone) return bad_record(i, describe(fault));
+    if (record.offset_delta != i) return bad_offset_delta(i, record.offset_delta);
+    const TimestampMs timestamp = record_timestamp(header, record.timestamp_delta);
+    header_count += record.header_count;
     if (i == 0) out.first_timestamp = timestamp;
     out.max_timestamp = std::max(out.max_timestamp, timestamp);
-    if (rules.keys_required && !record->key) {
+    if (rules.keys_required && !record.key) {
       without_key.add(i);
     } else if (time_checked && timestamp != kNoTimestamp && !in_time_range(timestamp, rules)) {
       if (!invalid_timestamp.any()) first_invalid_ms = timestamp;
@@ -130,18 +134,16 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
   return out;
 }
 
-Status check_stored_records(const RecordBatchView& batch) {
-  const BatchHeader& header = batch.header();
-  if (header.codec_bits() != 0) return {};
-  ByteCursor cursor(batch.payload());
+Status check_stored_records(const BatchHeader& header, std::span<const std::byte> records) {
+  FieldCursor cursor(records);
   std::int32_t last_delta = -1;
   for (std::int32_t i = 0; i < header.record_count; ++i) {
-    auto record = take_record(cursor, RecordRules::kAsStored, nullptr);
-    if (!record.ok()) return bad_record(i, record.error().message);
-    if (record->offset_delta <= last_delta || record->offset_delta > header.last_offset_delta) {
-      return bad_record(i, "offset delta is " + std::to_string(record->offset_delta));
-    }
-    last_delta = record->offset_delta;
+    ParsedRecord record;
+    const RecordFault fault = parse_record(cursor, RecordRules::kAsStored, record);
+    if (fault != RecordFault::kNone) return bad_record(i, describe(fault));
+    if (record.offset_delta <= last_delta || record.offset_delta > header.last_offset_delta)
+      return bad_offset_delta(i, record.offset_delta);
+    last_delta = record.offset_delta;
   }
   if (cursor.left() != 0) return trailing_bytes_error(cursor.left());
   return {};

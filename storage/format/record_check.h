@@ -43,10 +43,10 @@ struct CheckedRecords {
 Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
                                             const RecordCheckRules& rules);
 
-/// Checks the records of a replica's batch, unless it is compressed: structure, count, and offset
-/// deltas that increase up to at most the header's last offset delta. Compaction may have left
-/// gaps.
-Status check_stored_records(const RecordBatchView& batch);
+/// Checks the uncompressed `records` of a stored batch: structure, count, and offset deltas that
+/// increase up to at most the header's last offset delta. Compaction may have left gaps. Allocates
+/// only for an error. REQUIRES: the header's record count is not negative.
+Status check_stored_records(const BatchHeader& header, std::span<const std::byte> records);
 
 /// The records encoded against the first record's timestamp, which becomes the header's base
 /// timestamp. `header` still has the base timestamp that `records` were encoded with.

@@ -26,7 +26,6 @@ if(ONCELOG_BUILD_TOOLS)
     partition/dump_golden_test.cc
     partition/partition_writer_test.cc
     reading/habits_test.cc
-    reading/record_skim_test.cc
     reading/stored_settings_test.cc
     reading/verdict_test.cc
     script/expect_test.cc

@@ -5,7 +5,8 @@
 # own copy of a codec, or the C++ library. The object contains oncelog's libraries, each
 # dependency that has an archive, and a replacement for isa-l, which Debian ships only as a shared
 # library. The archive is not named liboncelog_c.a, because linkers would prefer liboncelog_c.so.
-add_library(oncelog_static_crc OBJECT EXCLUDE_FROM_ALL ../common/standalone/crc32c.cc ../common/standalone/isal.cc)
+add_library(oncelog_static_crc OBJECT EXCLUDE_FROM_ALL ../common/standalone/crc32c.cc
+  ../common/standalone/igzip.cc ../common/standalone/isal.cc)
 target_include_directories(oncelog_static_crc PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_static_crc PRIVATE oncelog_build_flags oncelog::dependencies)
 set_target_properties(oncelog_static_crc PROPERTIES UNITY_BUILD OFF

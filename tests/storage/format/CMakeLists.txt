@@ -12,6 +12,7 @@ oncelog_add_tests(oncelog_format_tests unit
   batch_validator_test.cc
   codec_test.cc
   control_record_test.cc
+  inflate_test.cc
   legacy_batch_test.cc
   record_batch_test.cc
   same_records_test.cc

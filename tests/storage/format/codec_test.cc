@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <random>
 #include <string>
+#include <thread>
 
 #include <gtest/gtest.h>
 #include <lz4frame.h>
+#include <malloc.h>
 #include <snappy.h>
 #include <zstd.h>
 
@@ -64,9 +66,75 @@ TEST(Codec, ReturnsLargeOutputWithLittleSpareCapacity) {
       const auto out = decompress(codec, packed, {.bytes_max = limit});
       ASSERT_TRUE(out.ok());
       EXPECT_TRUE(text_of(*out) == text_of(plain));
-      EXPECT_LE(out->capacity(), plain.size() + 65536);
+      EXPECT_LE(out->capacity(), plain.size() + 64);
     }
     EXPECT_FALSE(decompress(codec, packed, {.bytes_max = std::ssize(plain) - 1}).ok());
+  }
+}
+
+TEST(Codec, ReturnsOtherOutputWithoutSpareCapacity) {
+  for (const Codec codec : kCodecs) {
+    for (const std::size_t size : {200U, 20'000U, 700'000U}) {
+      const auto plain = noise(size, 4);
+      const auto out = decompress(codec, compress(codec, plain, 1), {.bytes_max = kMany});
+      ASSERT_TRUE(out.ok());
+      EXPECT_TRUE(*out == plain) << to_string(codec);
+      EXPECT_EQ(out->capacity(), size) << to_string(codec);
+    }
+  }
+}
+
+std::int64_t allocated_bytes() {
+  const struct mallinfo2 heap = ::mallinfo2();
+  return static_cast<std::int64_t>(heap.uordblks + heap.hblkhd);
+}
+
+bool round_trips(Codec codec, std::span<const std::byte> plain, int level) {
+  const auto out = decompress(codec, compress(codec, plain, level), {.bytes_max = kMany});
+  return out.ok() && text_of(*out) == text_of(plain);
+}
+
+TEST(Codec, KeepsAtMostTwoMebibytesUntilTheThreadEnds) {
+  const auto plain = noise(3 << 20, 256);
+  const std::int64_t before = allocated_bytes();
+  std::thread([&] {
+    for (const std::size_t size : {1000U, 100'000U, 3U << 20}) {
+      for (const int level : {0, 12}) {
+        for (const Codec codec : kCodecs) {
+          EXPECT_TRUE(round_trips(codec, std::span(plain).first(size), level));
+          EXPECT_LE(allocated_bytes() - before, 2 << 20) << to_string(codec) << ' ' << size;
+        }
+      }
+    }
+  }).join();
+  EXPECT_LE(allocated_bytes() - before, 32 << 10);
+}
+
+TEST(Codec, WorksAfterTheThreadHasFreedItsMemory) {
+  struct LateUser {
+    ~LateUser() {
+      for (const Codec codec : kCodecs)
+        *successes += round_trips(codec, noise(5000, 4), 0) ? 1 : 0;
+    }
+    int* successes;
+  };
+  int successes = 0;
+  std::thread([&] {
+    thread_local const LateUser destroyed_last{&successes};
+    const LateUser destroyed_first{&successes};
+  }).join();
+  EXPECT_EQ(successes, 8);
+}
+
+TEST(Codec, IsNotAffectedByEarlierCalls) {
+  const auto plain = noise(200'000, 4);
+  for (const Codec codec : kCodecs) {
+    const auto packed = compress(codec, plain, 1);
+    const auto other = compress(codec, noise(3000, 30), 5);
+    EXPECT_FALSE(decompress(codec, std::span(other).first(100), {.bytes_max = kMany}).ok());
+
+    EXPECT_TRUE(compress(codec, plain, 1) == packed) << to_string(codec);
+    EXPECT_TRUE(decompress(codec, packed, {.bytes_max = kMany}).value() == plain);
   }
 }
 
@@ -239,6 +307,54 @@ TEST(Zstd, ReadsConcatenatedAndSkippableFrames) {
   auto out = decompress(Codec::kZstd, packed, {.bytes_max = kMany});
   ASSERT_TRUE(out.ok());
   EXPECT_EQ(text_of(*out), "one two");
+}
+
+// Levels 20 to 22 claim windows of 32 to 128 MiB, whatever the size of the batch.
+TEST(Zstd, AcceptsWindowsUpTo128MebibytesUnderAnyLimit) {
+  for (const std::string blocks : {"190000 616263", "080000 61 080000 62 090000 63"}) {
+    const auto decode = [&](const std::string& window) {
+      return decompress(Codec::kZstd, from_hex("28b52ffd 00" + window + blocks), {.bytes_max = 3});
+    };
+    for (const std::string window : {"78", "80", "88"})
+      EXPECT_EQ(text_of(decode(window).value()), "abc") << window;
+    for (const std::string window : {"89", "90"})
+      EXPECT_FALSE(decode(window).ok()) << window;
+  }
+}
+
+// libzstd accepts these in one call, but not as a stream, which is how consumers read.
+TEST(Zstd, RefusesABlockThatExceedsItsWindow) {
+  const auto decode = [](const std::string& hex) {
+    return decompress(Codec::kZstd, from_hex("28b52ffd 00 00" + hex), {.bytes_max = kMany});
+  };
+  EXPECT_TRUE(decode("012000" + std::string(2048, '6')).ok());
+  EXPECT_FALSE(decode("092000" + std::string(2050, '6')).ok());
+  EXPECT_TRUE(decode("032000 61").ok());
+  EXPECT_FALSE(decode("0b2000 61").ok());
+
+  auto packed = compress(Codec::kZstd, noise(2000, 2), 0);
+  packed.at(5) = std::byte{0};  // a window of 1 KiB
+  EXPECT_FALSE(decompress(Codec::kZstd, packed, {.bytes_max = kMany}).ok());
+}
+
+TEST(Zstd, JudgesAFrameIndependentlyOfEarlierWindows) {
+  // Blocks of 1,000 bytes, the last of which repeats the first.
+  auto plain = noise(30'000, 256);
+  append(plain, noise(1000, 256));
+  std::vector<std::byte> packed(40'000);
+  ZSTD_CCtx* const encoder = ZSTD_createCCtx();
+  ZSTD_outBuffer to{packed.data(), packed.size(), 0};
+  for (std::size_t at = 0; at < plain.size(); at += 1000) {
+    ZSTD_inBuffer in{&plain[at], 1000, 0};
+    ZSTD_compressStream2(encoder, &to, &in, at == 30'000 ? ZSTD_e_end : ZSTD_e_flush);
+  }
+  ZSTD_freeCCtx(encoder);
+  packed.resize(to.pos);
+
+  packed.at(5) = std::byte{0x28};  // a window of 32 KiB
+  EXPECT_TRUE(decompress(Codec::kZstd, packed, {.bytes_max = kMany}).ok());
+  packed.at(5) = std::byte{0};  // 1 KiB
+  EXPECT_FALSE(decompress(Codec::kZstd, packed, {.bytes_max = kMany}).ok());
 }
 
 TEST(Codec, ComesFromBitsOrNot) {

@@ -11,6 +11,7 @@
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
 #include "storage/format/record.h"
+#include "storage/format/record_check.h"
 #include "storage/format/sequence.h"
 #include "tests/storage/format/hex.h"
 #include "tests/storage/format/vectors.h"
@@ -289,6 +290,37 @@ TEST(RecordReader, TakesLengthsBelowMinusOneAsNullLikeKafka) {
   EXPECT_FALSE(records->records[0].key.has_value());
   ByteCursor cursor(record);
   EXPECT_FALSE(take_record(cursor, RecordRules::kStrict, nullptr).ok());  // H061
+}
+
+bool decodes_in_order(const RecordBatchView& batch) {
+  const auto decoded = read_records(batch);
+  if (!decoded.ok()) return false;
+  Offset previous = -1;
+  for (const RecordView& record : decoded->records) {
+    if (record.offset <= previous) return false;
+    previous = record.offset;
+  }
+  return previous <= batch.header().last_offset();
+}
+
+TEST(RecordReader, AgreesWithTheCheckOfStoredRecordsOnEveryChangedByte) {
+  RecordBatchBuilder builder;
+  builder.add({.timestamp_ms = kT, .key = "k", .value = std::string(64, '\2')});
+  builder.add({.timestamp_ms = 0, .headers = {{"a", "b"}, {"", std::nullopt}}});
+  builder.add_at(200, {.timestamp_ms = 5, .key = ""});
+  const Buffer intact = std::move(builder).finish();
+  ASSERT_TRUE(decodes_in_order(view(intact.bytes())));
+
+  // Starts in the record count, which is the header's last field, but after its sign.
+  for (std::size_t at = kBatchHeaderBytes - 3; at < intact.size(); ++at) {
+    std::vector<std::byte> bytes(intact.bytes().begin(), intact.bytes().end());
+    for (int value = 0; value < 256; ++value) {
+      bytes.at(at) = static_cast<std::byte>(value);
+      const RecordBatchView batch = view(bytes);
+      ASSERT_EQ(check_stored_records(batch.header(), batch.payload()).ok(), decodes_in_order(batch))
+          << "byte " << at << " = " << value;
+    }
+  }
 }
 
 TEST(RecordReader, NamesTheBrokenRecord) {

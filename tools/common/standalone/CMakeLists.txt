@@ -7,7 +7,7 @@
 #             the system's security updates.
 find_package(fmt REQUIRED)
 add_library(oncelog_debian_support STATIC EXCLUDE_FROM_ALL fmt.cc)
-add_library(oncelog_standalone_support STATIC EXCLUDE_FROM_ALL crc32c.cc elfutils.cc glibc.cc isal.cc)
+add_library(oncelog_standalone_support STATIC EXCLUDE_FROM_ALL crc32c.cc elfutils.cc glibc.cc igzip.cc isal.cc)
 foreach(support IN ITEMS oncelog_debian_support oncelog_standalone_support)
   target_include_directories(${support} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${support} PRIVATE oncelog_build_flags oncelog::dependencies fmt::fmt)

@@ -1,4 +1,5 @@
 // Decodes a fetched page into the records that an application may see.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -8,6 +9,7 @@
 
 #include "oncelog/fetch.h"
 
+#include "storage/format/record.h"
 #include "txn/log/read/aborted_batch_filter.h"
 
 namespace oncelog {
@@ -16,12 +18,22 @@ namespace {
 /// More than uncompressed records can grow by when decoded, so that they never reach the limit.
 constexpr std::int64_t kDecodedPerStoredByte = 64;
 
-/// Each record is held twice: in the caller's storage and in the result.
-std::int64_t decoded_bytes_of(const Records& batch) {
-  std::size_t bytes = batch.storage.size();
-  for (const RecordView& record : batch.records)
-    bytes += 2 * (sizeof(VisibleRecord) + record.headers.size() * sizeof(RecordHeaderView));
-  return static_cast<std::int64_t>(bytes);
+/// The number of records to reserve room for. A header may claim any count, so it is limited to
+/// the smallest records that the stored bytes could hold without compression.
+std::size_t expected_records(const FetchPage& page) {
+  constexpr std::size_t kRecordBytesMin = 7;
+  std::size_t count = 0;
+  for (const RecordBatchView& batch : page.batches()) {
+    if (batch.header().is_control() || batch.header().record_count < 0) continue;
+    count += std::min(static_cast<std::size_t>(batch.header().record_count),
+                      batch.payload().size() / kRecordBytesMin);
+  }
+  return count;
+}
+
+std::int64_t decoded_bytes_of(const RecordView& record) {
+  return static_cast<std::int64_t>(sizeof(VisibleRecord) +
+                                   record.headers.size() * sizeof(RecordHeaderView));
 }
 
 }  // namespace
@@ -35,6 +47,7 @@ Result<std::vector<VisibleRecord>> visible_records(const FetchPage& page, Offset
   std::int64_t excess_bytes = -kDecodedPerStoredByte * page.bytes;
   storage.clear();
   storage.reserve(page.batches().size());
+  visible.reserve(expected_records(page));
   for (std::size_t i = 0; i < page.batches().size(); ++i) {
     const RecordBatchView& batch = page.batches()[i];
     const BatchHeader& header = batch.header();
@@ -50,17 +63,20 @@ Result<std::vector<VisibleRecord>> visible_records(const FetchPage& page, Offset
                                                          " bytes; fetch fewer bytes")
           .with_offset(header.base_offset);
     }
-    Result<Records> records = read_records(batch, limits);
-    if (!records.ok()) return std::move(records).error().with_offset(header.base_offset);
     if (header.is_control()) {
-      filter.apply_control(header, *records);
+      Result<Records> control = read_records(batch, limits);
+      if (!control.ok()) return std::move(control).error().with_offset(header.base_offset);
+      filter.apply_control(header, *control);
       continue;
     }
-    excess_bytes += decoded_bytes_of(*records);
-    storage.push_back(std::move(records).value());
-    for (const RecordView& record : storage.back().records) {
-      if (record.offset >= from) visible.push_back({&batch, record});
-    }
+    Result<std::vector<std::byte>> bytes = visit_records(batch, limits, [&](RecordView&& record) {
+      if (record.offset < from) return;
+      excess_bytes += decoded_bytes_of(record);
+      visible.emplace_back(&batch, std::move(record));
+    });
+    if (!bytes.ok()) return std::move(bytes).error().with_offset(header.base_offset);
+    excess_bytes += static_cast<std::int64_t>(bytes->capacity());
+    storage.emplace_back().storage = std::move(bytes).value();
   }
   return visible;
 }
