@@ -13,18 +13,60 @@ std::string plain_value(const Json& value) {
 
 }  // namespace
 
+void FieldWriter::begin_member(std::string_view name) {
+  const std::size_t size = out_.size();
+  out_.resize_and_overwrite(size + name.size() + sizeof(R"(,"":)"), [&](char* data, std::size_t) {
+    char* to = data + size;
+    if (follows_member_) *to++ = is_json_ ? ',' : ' ';
+    if (is_json_) *to++ = '"';
+    to += name.copy(to, name.size());
+    if (is_json_) *to++ = '"';
+    *to++ = is_json_ ? ':' : '=';
+    return static_cast<std::size_t>(to - data);
+  });
+  follows_member_ = true;
+}
+
+void FieldWriter::add(std::string_view name, const Json& value) {
+  begin_member(name);
+  if (is_json_ || value.is_integer()) {
+    append_text(value, out_);
+  } else {
+    out_ += plain_value(value);
+  }
+}
+
+void FieldWriter::add_integer(std::string_view name, std::int64_t value) {
+  begin_member(name);
+  append_integer(value, out_);
+}
+
+void FieldWriter::add_string(std::string_view name, std::string_view value) {
+  begin_member(name);
+  if (is_json_) {
+    append_quoted(value, out_);
+  } else {
+    out_ += escape_controls(value);
+  }
+}
+
+void FieldWriter::add_json_text(std::string_view name, std::string_view json) {
+  begin_member(name);
+  if (is_json_) {
+    out_ += json;
+  } else {
+    out_ += escape_controls(json);
+  }
+}
+
+void FieldWriter::add_all(const Json& object) {
+  for (const auto& [name, value] : object.members())
+    add(name, value);
+}
+
 std::string plain_text(const Json& object) {
   std::string out;
-  for (const auto& [name, value] : object.members()) {
-    if (!out.empty()) out += ' ';
-    out += name;
-    out += '=';
-    if (value.is_integer()) {
-      append_text(value, out);
-    } else {
-      out += plain_value(value);
-    }
-  }
+  FieldWriter(OutputForm::kText, out).add_all(object);
   return out;
 }
 
@@ -69,46 +111,65 @@ void DocumentWriter::begin_list(std::string_view name, std::string_view kind) {
   write(text + ":[");
 }
 
-std::string DocumentWriter::item_text(const Json& value) const {
-  std::string text;
+FieldWriter DocumentWriter::begin_item(std::string_view kind) {
+  item_.clear();
   switch (form_) {
     case OutputForm::kText:
-      text = kind_ + ' ' + plain_text(value) + '\n';
+      item_.append(kind).push_back(' ');
       break;
     case OutputForm::kJson:
-      if (any_item_) text = ",";
-      append_text(value, text);
+      item_ += any_item_ ? ",{" : "{";
       break;
-    case OutputForm::kJsonLines: {
-      Json line = Json::object({{"kind", kind_}});
-      for (const auto& [name, member] : value.members())
-        line.set(name, member);
-      text = to_text(line) + '\n';
+    case OutputForm::kJsonLines:
+      item_.append(R"({"kind":")").append(kind).push_back('"');
       break;
-    }
   }
-  return text;
+  return {form_, item_, form_ == OutputForm::kJsonLines};
+}
+
+void DocumentWriter::close_item() {
+  if (form_ != OutputForm::kText) item_ += '}';
+  if (form_ != OutputForm::kJson) item_ += '\n';
+}
+
+void DocumentWriter::format_item(const Json& value) {
+  if (form_ == OutputForm::kJson) {  // only here can an item be something else than an object
+    item_ = any_item_ ? "," : "";
+    return append_text(value, item_);
+  }
+  begin_item(kind_).add_all(value);
+  close_item();
+}
+
+bool DocumentWriter::write_item() {
+  write(item_);
+  any_item_ = true;
+  return std::ferror(out_) == 0;
+}
+
+bool DocumentWriter::end_item() {
+  close_item();
+  return write_item();
 }
 
 void DocumentWriter::item_with_list(const Json& head, std::string_view name, std::size_t count,
                                     const std::function<Json(std::size_t)>& element) {
   Json frame = head;
   frame.set(name, Json::array());
-  const std::string text = item_text(frame);
-  const std::size_t list_end = text.rfind(']');
-  write(text.substr(0, list_end));
+  format_item(frame);
+  const std::size_t list_end = item_.rfind(']');
+  write(item_.substr(0, list_end));
   for (std::size_t i = 0; i < count; ++i) {
     if (i > 0) write(",");
     write(to_text(element(i)));
   }
-  write(text.substr(list_end));
+  write(item_.substr(list_end));
   any_item_ = true;
 }
 
 bool DocumentWriter::item(const Json& value) {
-  write(item_text(value));
-  any_item_ = true;
-  return std::ferror(out_) == 0;
+  format_item(value);
+  return write_item();
 }
 
 void DocumentWriter::finish() {

@@ -3,8 +3,9 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <charconv>
-#include <cstdio>
+#include <cstring>
 
 #include <nlohmann/json.hpp>
 
@@ -14,36 +15,100 @@
 namespace oncelog::tools {
 namespace {
 
-void append_escaped(unsigned char c, std::string& out) {
-  switch (c) {
-    case '"':
-      out += "\\\"";
-      return;
-    case '\\':
-      out += "\\\\";
-      return;
-    case '\n':
-      out += "\\n";
-      return;
-    case '\r':
-      out += "\\r";
-      return;
-    case '\t':
-      out += "\\t";
-      return;
-    default:
-      break;
-  }
-  std::array<char, 8> text{};
-  std::snprintf(text.data(), text.size(), "\\u%04x", static_cast<unsigned>(c));
-  out += text.data();
+constexpr std::size_t kWordBytes = sizeof(std::uint64_t);
+constexpr std::size_t kEscapeBytesMax = 6;  // \u001b
+
+constexpr std::uint64_t kEachByte = 0x0101010101010101;
+
+// These test eight bytes at once. Each term sets the top bit of a byte that it looks for, and a
+// carry or borrow into another byte starts only at such a byte.
+bool is_printable_ascii(std::uint64_t word) {
+  const std::uint64_t controls = word - kEachByte * ' ';
+  const std::uint64_t above_tilde = word | (word + kEachByte);
+  return ((controls | above_tilde) & kEachByte * 0x80) == 0;
 }
+
+/// The lowest bit of each byte that is a quote or backslash. REQUIRES: all bytes are ASCII.
+std::uint64_t find_quotes_and_backslashes(std::uint64_t word) {
+  const std::uint64_t not_quotes = (word ^ kEachByte * '"') + kEachByte * 0x7f;
+  const std::uint64_t not_backslashes = (word ^ kEachByte * '\\') + kEachByte * 0x7f;
+  return (~(not_quotes & not_backslashes) >> 7U) & kEachByte;
+}
+
+/// Has no branch for each byte, because values are often JSON, with a quote every few bytes.
+char* write_printable_word(const char* from, std::uint64_t word, char* to) {
+  const auto escaped =
+      std::bit_cast<std::array<unsigned char, kWordBytes>>(find_quotes_and_backslashes(word));
+  if (escaped == decltype(escaped){}) return std::copy_n(from, kWordBytes, to);
+  std::fill_n(to, 2 * kWordBytes, '\\');
+#pragma GCC unroll 8
+  for (std::size_t i = 0; i < kWordBytes; ++i) {
+    to += escaped[i];
+    *to++ = from[i];
+  }
+  return to;
+}
+
+char* write_ascii_character(char c, char* to) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  if (c >= ' ' && c <= '~') {
+    *to = '\\';
+    to += c == '"' || c == '\\' ? 1 : 0;
+    *to++ = c;
+  } else if (c == '\n' || c == '\r' || c == '\t') {
+    *to++ = '\\';
+    *to++ = c == '\n' ? 'n' : c == '\r' ? 'r' : 't';
+  } else {
+    to = std::copy_n("\\u00", 4, to);
+    *to++ = kHexDigits[static_cast<std::size_t>(c) / 16];
+    *to++ = kHexDigits[static_cast<std::size_t>(c) % 16];
+  }
+  return to;
+}
+
+/// Escapes a text piece by piece, so that the room for the worst case stays small.
+struct StringEscaper {
+  std::string_view rest;
+  bool is_utf8 = true;
+
+  /// Consumes `bytes` bytes, and the remainder of their last character. Returns the end of the
+  /// output. REQUIRES: `to` has room for kEscapeBytesMax times `bytes`.
+  char* write(std::size_t bytes, char* to) {
+    const char* from = rest.data();
+    const char* const end = from + bytes;
+    const char* const text_end = from + rest.size();
+    while (from < end) {
+      const std::size_t step = std::min(kWordBytes, static_cast<std::size_t>(end - from));
+      std::uint64_t word = 0;
+      if (step == kWordBytes) std::memcpy(&word, from, kWordBytes);
+      if (is_printable_ascii(word)) {
+        to = write_printable_word(from, word, to);
+        from += kWordBytes;
+        continue;
+      }
+      for (const char* const step_end = from + step; from < step_end;) {
+        if (static_cast<unsigned char>(*from) < 0x80) {
+          to = write_ascii_character(*from++, to);
+        } else if (std::size_t length = utf8_sequence_length({from, text_end}); length > 0) {
+          for (; length > 0; --length)
+            *to++ = *from++;
+        } else {
+          to = std::copy_n("\xef\xbf\xbd", 3, to);
+          is_utf8 = false;
+          ++from;
+        }
+      }
+    }
+    rest = {from, text_end};
+    return to;
+  }
+};
 
 template <class Number>
 void append_number(Number number, std::string& out) {
   std::array<char, 40> text{};
   const auto end = std::to_chars(text.data(), text.data() + text.size(), number);
-  out.append(text.data(), end.ptr);
+  out.append(text.data(), static_cast<std::size_t>(end.ptr - text.data()));
 }
 
 struct Printer {
@@ -220,21 +285,23 @@ void Json::push(Json value) {
   array->push_back(std::move(value));
 }
 
-void append_quoted(std::string_view text, std::string& out) {
+void append_integer(std::int64_t number, std::string& out) {
+  append_number(number, out);
+}
+
+bool append_quoted(std::string_view text, std::string& out) {
+  constexpr std::size_t kPieceBytes = 1024;
+  StringEscaper escaper{text};
   out += '"';
-  while (!text.empty()) {
-    const std::size_t length = utf8_sequence_length(text);
-    const auto first = static_cast<unsigned char>(text[0]);
-    if (length == 0) {
-      out += "\xef\xbf\xbd";
-    } else if (length == 1 && (first < 0x20 || first == '"' || first == '\\' || first == 0x7f)) {
-      append_escaped(first, out);
-    } else {
-      out += text.substr(0, length);
-    }
-    text.remove_prefix(std::max<std::size_t>(length, 1));
+  while (!escaper.rest.empty()) {
+    const std::size_t bytes = std::min(escaper.rest.size(), kPieceBytes);
+    const std::size_t size = out.size();
+    out.resize_and_overwrite(size + bytes * kEscapeBytesMax, [&](char* data, std::size_t) {
+      return static_cast<std::size_t>(escaper.write(bytes, data + size) - data);
+    });
   }
   out += '"';
+  return escaper.is_utf8;
 }
 
 void append_text(const Json& value, std::string& out) {

@@ -93,8 +93,9 @@ std::string to_text(const Json& value);
 /// As `to_text`, for messages about input: 1.0 is not shortened to the integer 1.
 std::string to_exact_text(const Json& value);
 void append_text(const Json& value, std::string& out);
-/// `text` as a JSON string with its quotes.
-void append_quoted(std::string_view text, std::string& out);
+void append_integer(std::int64_t number, std::string& out);
+/// `text` as a JSON string with its quotes. Returns false if it replaced bytes that are not UTF-8.
+bool append_quoted(std::string_view text, std::string& out);
 
 /// kInvalidArgument with the byte at which the text stops being JSON. Integers beyond 64 bits
 /// and names used twice in one object are refused.

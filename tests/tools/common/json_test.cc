@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -43,6 +44,40 @@ TEST(Json, RefusesDeepNestingInsteadOfRecursing) {
 TEST(Json, ReplacesBytesThatAreNoUtf8) {
   EXPECT_EQ(to_text(Json("a\xff\xc3\xa9\xed\xa0\x80")),
             "\"a\xef\xbf\xbd\xc3\xa9\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\"");
+}
+
+// The escaper reads words of eight bytes, in pieces of 1,024.
+TEST(Json, EscapesACharacterAlikeAtEveryPosition) {
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {std::string(1, '\0'), R"(\u0000)"},
+      {"\x1f ", R"(\u001f )"},
+      {"\n\r\t\b", R"(\n\r\t\u0008)"},
+      {"!\"#", R"(!\"#)"},
+      {"[\\]", R"([\\])"},
+      {"~\x7f", R"(~\u007f)"},
+      {"\xf0\x9f\x98\x80", "\xf0\x9f\x98\x80"},
+      {"\xf0\x9f", "\xef\xbf\xbd\xef\xbf\xbd"},
+      {"\xff", "\xef\xbf\xbd"}};
+
+  for (const auto& [raw, escaped] : cases) {
+    for (std::size_t position = 0; position < 1040; ++position) {
+      const std::string before(position, 'a');
+      const std::string after(position % 19, 'z');
+      std::string out = "[";
+      const bool is_utf8 = append_quoted(before + raw + after, out);
+
+      ASSERT_EQ(out, "[\"" + before + escaped + after + '"');
+      ASSERT_EQ(is_utf8, !escaped.starts_with("\xef\xbf\xbd"));
+    }
+  }
+}
+
+TEST(Json, HasRoomForATextOfNothingButEscapes) {
+  std::string expected = "\"";
+  for (int i = 0; i < 3000; ++i)
+    expected += R"(\u0001)";
+
+  EXPECT_EQ(to_text(Json(std::string(3000, '\x01'))), expected + '"');
 }
 
 TEST(Json, GivesNullForMembersThatAreNotThere) {

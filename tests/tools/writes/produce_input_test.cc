@@ -53,7 +53,9 @@ TEST(RecordJson, RestoresEverySequenceOfTwoBytesAndTheLimitsOfUtf8) {
   for (const std::string& sample : samples) {
     RecordView record;
     record.value = std::as_bytes(std::span(sample));
-    const Result<Json> json = parse_json(to_text(record_to_json(record)));
+    std::string line;
+    append_record_json(line, record);
+    const Result<Json> json = parse_json(line);
     ASSERT_OK(json);
     const Result<ParsedRecord> restored = record_from_json(*json);
     ASSERT_OK(restored);
@@ -84,6 +86,28 @@ TEST_F(ProduceInput, RoundTripsTombstonesHeadersTimestampsAndBinaryData) {
   EXPECT_EQ(contents("copy/t-0/00000000000000000000.log"),
             contents("own/t-0/00000000000000000000.log"));
   EXPECT_EQ(run("consume copy/t-0 --keys --from 2"), std::string("\xff\t\0\x96\n", 5));
+}
+
+TEST_F(ProduceInput, DumpShowsARecordInEachForm) {
+  produce(R"({"timestamp":5,"value":"\"\n","headers":[["h\u0085","x"],["n",null]]})",
+          "--input-format json");
+
+  EXPECT_TRUE(mentions(run("dump own/t-0 --text"),
+                       "\nrecord offset=0 timestamp=5 sequence=-1 key=- value=\"\\n "
+                       R"(headers=[["h\u0085","x"],["n",null]] batchBaseOffset=0)"
+                       "\n"));
+  EXPECT_TRUE(mentions(run("dump own/t-0 --text --jsonl"),
+                       "}\n"
+                       R"({"kind":"record","offset":0,"timestamp":5,"sequence":-1,"key":null,)"
+                       R"("value":"\"\n","headers":[["h)"
+                       "\xc2\x85"
+                       R"(","x"],["n",null]],"batchBaseOffset":0})"
+                       "\n"));
+  EXPECT_TRUE(mentions(run("dump own/t-0 --records --json"),
+                       R"(}],"records":[{"offset":0,"timestamp":5,"sequence":-1,"key":null,)"
+                       R"("value":"Igo=","headers":[["h)"
+                       "\xc2\x85"
+                       R"(","eA=="],["n",null]],"batchBaseOffset":0}],)"));
 }
 
 TEST_F(ProduceInput, NamesTheInvalidJsonLineAndStoresThoseBeforeIt) {

@@ -94,28 +94,20 @@ class Dump {
     if (!status.ok()) failures_.push_back(status.error());
   }
 
-  BatchDump::Visit list_items() {
-    return [this](const Json& item) { return writer_.item(item); };
+  DerivedDump::Visit list_items() {
+    return [this](const Json& item) { writer_.item(item); };
   }
 
   Status write_batches() {
-    if (options_.json) {
-      writer_.begin_list("batches", "batch");
-      Status walked = batches_.walk(list_items(), nullptr);
-      if (!options_.records) return walked;
-      // A second walk: a document has its lists one after the other, and nothing is kept.
-      writer_.begin_list("records", "record");
-      const Status again = batches_.walk(nullptr, list_items());
-      return walked.ok() ? again : walked;
-    }
-    const auto print = [this](const char* kind) {
-      return [this, kind](const Json& item) {
-        writer_.begin_list("batches", kind);
-        return writer_.item(item);
-      };
-    };
-    return batches_.walk(print("batch"),
-                         options_.records ? BatchDump::Visit(print("record")) : BatchDump::Visit());
+    writer_.begin_list("batches", "batch");
+    if (!options_.json)
+      return batches_.walk(writer_, {.batches = true, .records = options_.records});
+    Status walked = batches_.walk(writer_, {.batches = true});
+    if (!options_.records) return walked;
+    // A second walk: a document has its lists one after the other, and nothing is kept.
+    writer_.begin_list("records", "record");
+    const Status again = batches_.walk(writer_, {.records = true});
+    return walked.ok() ? again : walked;
   }
 
   Status write_derived() {

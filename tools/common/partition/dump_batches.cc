@@ -8,6 +8,7 @@
 
 #include "storage/base/base64.h"
 #include "tools/common/partition/internal_records.h"
+#include "tools/common/partition/record_json.h"
 
 namespace oncelog::tools {
 namespace {
@@ -34,10 +35,11 @@ std::string_view control_name(ControlType type) {
   return "UNKNOWN";
 }
 
-Json bytes_json(const OptionalBytes& bytes, bool as_utf8) {
-  if (bytes && as_utf8)
-    return std::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size());
-  return bytes ? Json(encode_base64(*bytes)) : Json();
+void add_bytes_field(FieldWriter& fields, std::string_view name, const OptionalBytes& bytes,
+                     BytesForm form) {
+  if (!bytes) return fields.add(name, Json());
+  if (form == BytesForm::kBase64) return fields.add_string(name, encode_base64(*bytes));
+  fields.add_string(name, {reinterpret_cast<const char*>(bytes->data()), bytes->size()});
 }
 
 std::string codec_name(const BatchHeader& header) {
@@ -51,18 +53,18 @@ std::string_view timestamp_type_name(const BatchHeader& header) {
 }
 
 /// What every magic has.
-Json common_fields(Offset segment, const SegmentBatch& batch) {
+void add_common_fields(FieldWriter& fields, Offset segment, const SegmentBatch& batch) {
   const BatchHeader& header = batch.header;
-  return Json::object({{"segment", segment},
-                       {"position", batch.position},
-                       {"sizeInBytes", header.size_bytes()},
-                       {"magic", header.magic},
-                       {"baseOffset", header.base_offset},
-                       {"lastOffset", header.last_offset()},
-                       {"count", header.record_count},
-                       {"crc", header.crc},
-                       {"codec", codec_name(header)},
-                       {"timestampType", timestamp_type_name(header)}});
+  fields.add_integer("segment", segment);
+  fields.add_integer("position", batch.position);
+  fields.add_integer("sizeInBytes", header.size_bytes());
+  fields.add_integer("magic", header.magic);
+  fields.add_integer("baseOffset", header.base_offset);
+  fields.add_integer("lastOffset", header.last_offset());
+  fields.add_integer("count", header.record_count);
+  fields.add_integer("crc", header.crc);
+  fields.add_string("codec", codec_name(header));
+  fields.add_string("timestampType", timestamp_type_name(header));
 }
 
 /// Type and coordinator epoch of a control batch; null where the batch has none.
@@ -83,42 +85,26 @@ ControlFields control_fields(const BatchHeader& header, const Result<Records>& r
   return out;
 }
 
-Json batch_json(Offset segment, const SegmentBatch& batch, const Result<Records>& records) {
+void add_batch_fields(FieldWriter fields, Offset segment, const SegmentBatch& batch,
+                      const Result<Records>& records) {
   const BatchHeader& header = batch.header;
-  Json out = common_fields(segment, batch);
-  if (header.magic < 2) {
-    out.set("maxTimestamp", header.max_timestamp);
-    return out;
-  }
-  ControlFields control = control_fields(header, records);
-  out.set("attributes", header.attributes & 0xff);
-  out.set("lastOffsetDelta", header.last_offset_delta);
-  out.set("baseTimestamp", header.base_timestamp);
-  out.set("maxTimestamp", header.max_timestamp);
-  out.set("partitionLeaderEpoch", header.leader_epoch);
-  out.set("producerId", header.producer_id);
-  out.set("producerEpoch", header.producer_epoch);
-  out.set("baseSequence", header.base_sequence);
-  out.set("lastSequence", header.last_sequence());
-  out.set("isTransactional", header.is_transactional());
-  out.set("isControl", header.is_control());
-  out.set("controlType", std::move(control.type));
-  out.set("coordinatorEpoch", std::move(control.coordinator_epoch));
-  out.set("deleteHorizonMs", header.has_delete_horizon() ? Json(header.base_timestamp) : Json());
-  return out;
-}
-
-Json record_json(const BatchHeader& header, const RecordView& record, bool as_utf8) {
-  Json::Array headers;
-  for (const RecordHeaderView& one : record.headers)
-    headers.push_back(Json::array({one.key, bytes_json(one.value, as_utf8)}));
-  return Json::object({{"offset", record.offset},
-                       {"timestamp", record.timestamp},
-                       {"sequence", record.sequence},
-                       {"key", bytes_json(record.key, as_utf8)},
-                       {"value", bytes_json(record.value, as_utf8)},
-                       {"headers", std::move(headers)},
-                       {"batchBaseOffset", header.base_offset}});
+  add_common_fields(fields, segment, batch);
+  if (header.magic < 2) return fields.add_integer("maxTimestamp", header.max_timestamp);
+  const ControlFields control = control_fields(header, records);
+  fields.add_integer("attributes", header.attributes & 0xff);
+  fields.add_integer("lastOffsetDelta", header.last_offset_delta);
+  fields.add_integer("baseTimestamp", header.base_timestamp);
+  fields.add_integer("maxTimestamp", header.max_timestamp);
+  fields.add_integer("partitionLeaderEpoch", header.leader_epoch);
+  fields.add_integer("producerId", header.producer_id);
+  fields.add_integer("producerEpoch", header.producer_epoch);
+  fields.add_integer("baseSequence", header.base_sequence);
+  fields.add_integer("lastSequence", header.last_sequence());
+  fields.add("isTransactional", header.is_transactional());
+  fields.add("isControl", header.is_control());
+  fields.add("controlType", control.type);
+  fields.add("coordinatorEpoch", control.coordinator_epoch);
+  fields.add("deleteHorizonMs", header.has_delete_horizon() ? Json(header.base_timestamp) : Json());
 }
 
 std::string topic_of(const std::string& directory) {
@@ -160,22 +146,21 @@ bool DumpFilter::takes_record(const BatchHeader& header, const RecordView& recor
   return !to_time || record.timestamp < *to_time;
 }
 
-Status BatchDump::walk(const Visit& on_batch, const Visit& on_record) {
+Status BatchDump::walk(DocumentWriter& writer, Items items) {
   segments_.clear();
   unreadable_.clear();
   ONCELOG_TRY_ASSIGN(const auto logs, source_.list(files_, PartitionFileKind::kLog));
   Status first;
   for (const PartitionFile& log : logs) {
     if (!wanted_) break;
-    Status walked = walk_segment(log, on_batch, on_record);
+    Status walked = walk_segment(log, writer, items);
     const bool deleted = !walked.ok() && walked.error().code == ErrorCode::kNotFound;
     if (first.ok() && !deleted) first = std::move(walked);
   }
   return first.ok() ? over_limit_ : first;
 }
 
-Status BatchDump::walk_segment(const PartitionFile& log, const Visit& on_batch,
-                               const Visit& on_record) {
+Status BatchDump::walk_segment(const PartitionFile& log, DocumentWriter& writer, Items items) {
   ONCELOG_TRY_ASSIGN(BatchScanner scanner, BatchScanner::open(files_, log));
   SegmentSummary summary{log.base_offset, log.size, 0, log.base_offset, kNoTimestamp};
   while (wanted_) {
@@ -193,18 +178,16 @@ Status BatchDump::walk_segment(const PartitionFile& log, const Visit& on_batch,
     ++summary.batches;
     summary.next_offset = batch->header.next_offset();
     summary.largest_timestamp = std::max(summary.largest_timestamp, batch->header.max_timestamp);
-    if (filter_.takes_batch(batch->header)) {
-      wanted_ = visit_batch(log, *batch, on_batch, on_record);
-    }
+    if (filter_.takes_batch(batch->header)) wanted_ = print_batch(log, *batch, writer, items);
   }
   segments_.push_back(summary);
   return {};
 }
 
-bool BatchDump::visit_batch(const PartitionFile& log, const SegmentBatch& batch,
-                            const Visit& on_batch, const Visit& on_record) {
+bool BatchDump::print_batch(const PartitionFile& log, const SegmentBatch& batch,
+                            DocumentWriter& writer, Items items) {
   const BatchHeader& header = batch.header;
-  const bool records_wanted = on_record != nullptr || header.is_control();
+  const bool records_wanted = items.records || header.is_control();
   Result<Records> records = Records{};
   if (records_wanted) records = batch.records();
   if (!records.ok() && !exceeds_decode_limit(records.error())) {
@@ -214,14 +197,33 @@ bool BatchDump::visit_batch(const PartitionFile& log, const SegmentBatch& batch,
     over_limit_ = make_error(ErrorCode::kMessageTooLarge, records.error().message)
                       .at(log.path, batch.position);
   }
-  if (on_batch && !on_batch(batch_json(log.base_offset, batch, records))) return false;
-  if (!on_record || !records.ok()) return true;
-  return std::all_of(records->records.begin(), records->records.end(), [&](const RecordView& one) {
-    if (!filter_.takes_record(header, one)) return true;
-    Json record = record_json(header, one, format_.text);
-    if (!header.is_control()) add_internal_fields(format_.topic, one, record);
-    return on_record(record);
+  if (items.batches) {
+    add_batch_fields(writer.begin_item("batch"), log.base_offset, batch, records);
+    if (!writer.end_item()) return false;
+  }
+  if (!items.records || !records.ok()) return true;
+  return std::ranges::all_of(records->records, [&](const RecordView& record) {
+    return !filter_.takes_record(header, record) || print_record(header, record, writer);
   });
+}
+
+bool BatchDump::print_record(const BatchHeader& header, const RecordView& record,
+                             DocumentWriter& writer) {
+  const BytesForm form = format_.text ? BytesForm::kText : BytesForm::kBase64;
+  FieldWriter fields = writer.begin_item("record");
+  fields.add_integer("offset", record.offset);
+  fields.add_integer("timestamp", record.timestamp);
+  fields.add_integer("sequence", record.sequence);
+  add_bytes_field(fields, "key", record.key, form);
+  add_bytes_field(fields, "value", record.value, form);
+  headers_.clear();
+  append_headers_json(headers_, record, BytesForm::kText, form);
+  fields.add_json_text("headers", headers_);
+  fields.add_integer("batchBaseOffset", header.base_offset);
+  Json internal;
+  if (!header.is_control()) add_internal_fields(format_.topic, record, internal);
+  fields.add_all(internal);
+  return writer.end_item();
 }
 
 }  // namespace oncelog::tools

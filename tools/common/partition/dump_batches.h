@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,7 +11,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "tools/common/json.h"
+#include "tools/common/document.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/terminal.h"
 
@@ -61,24 +60,30 @@ struct RecordFormat {
 
 class BatchDump {
  public:
-  /// Returns whether more is wanted.
-  using Visit = std::function<bool(const Json&)>;
+  /// The kinds of items that a walk prints.
+  struct Items {
+    bool batches = false;
+    bool records = false;
+  };
+
   BatchDump(FileSystem& files, DumpSource source, DumpFilter filter, RecordFormat format,
             Progress& progress);
 
-  /// Calls `on_batch` for each batch and, when it is set, `on_record` for its records. Continues
-  /// after invalid bytes, I/O errors and batches that are too large to decode, and returns the
-  /// first such error. Skips a segment that a concurrent writer deletes.
-  Status walk(const Visit& on_batch, const Visit& on_record);
+  /// Prints each batch and then its records, until the output fails. Continues after invalid bytes,
+  /// I/O errors and batches that are too large to decode, and returns the first such error. Skips a
+  /// segment that a concurrent writer deletes.
+  Status walk(DocumentWriter& writer, Items items);
 
   /// Of the last walk.
   const std::vector<SegmentSummary>& segments() const { return segments_; }
   const std::vector<UnreadablePlace>& unreadable() const { return unreadable_; }
 
  private:
-  Status walk_segment(const PartitionFile& log, const Visit& on_batch, const Visit& on_record);
-  bool visit_batch(const PartitionFile& log, const SegmentBatch& batch, const Visit& on_batch,
-                   const Visit& on_record);
+  Status walk_segment(const PartitionFile& log, DocumentWriter& writer, Items items);
+  /// These return false once the output has failed.
+  bool print_batch(const PartitionFile& log, const SegmentBatch& batch, DocumentWriter& writer,
+                   Items items);
+  bool print_record(const BatchHeader& header, const RecordView& record, DocumentWriter& writer);
 
   FileSystem& files_;
   DumpSource source_;
@@ -87,7 +92,8 @@ class BatchDump {
   DumpFilter filter_;
   std::vector<SegmentSummary> segments_;
   std::vector<UnreadablePlace> unreadable_;
-  Status over_limit_;  // of the first batch that was too large to decode
+  Status over_limit_;    // of the first batch that was too large to decode
+  std::string headers_;  // of the current record, as JSON; its memory is reused
   bool wanted_ = true;
 };
 

@@ -7,45 +7,27 @@
 #include <string_view>
 
 #include "storage/base/base64.h"
-#include "storage/base/message_text.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {
 
-using NullableText = std::optional<std::string_view>;
-enum class BytesForm : std::uint8_t { kText, kBase64 };
-
 constexpr auto kRecordMembers =
     std::to_array<std::string_view>({"offset", "timestamp", "key", "keyBase64", "value",
                                      "valueBase64", "headers", "headersBase64"});
 
-NullableText chars_of(const OptionalBytes& bytes) {
-  if (!bytes) return std::nullopt;
-  return std::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size());
-}
-
-bool is_binary(const NullableText& bytes) {
-  for (std::string_view rest = bytes.value_or(""); !rest.empty();) {
-    const std::size_t length = utf8_sequence_length(rest);
-    if (length == 0) return true;
-    rest.remove_prefix(length);
+/// Returns false if the bytes are shown as text and are not UTF-8.
+bool append_bytes_json(std::string& out, const OptionalBytes& bytes, BytesForm form) {
+  if (!bytes) {
+    out += "null";
+    return true;
   }
-  return false;
+  if (form == BytesForm::kBase64) return append_quoted(encode_base64(*bytes), out);
+  return append_quoted({reinterpret_cast<const char*>(bytes->data()), bytes->size()}, out);
 }
 
-Json bytes_to_json(const NullableText& bytes, BytesForm form) {
-  if (!bytes) return {};
-  if (form == BytesForm::kText) return *bytes;
-  return encode_base64(std::as_bytes(std::span(*bytes)));
-}
-
-Json headers_to_json(const RecordView& record, BytesForm form) {
-  Json::Array pairs;
-  for (const RecordHeaderView& header : record.headers)
-    pairs.push_back(Json::array(
-        {bytes_to_json(header.key, form), bytes_to_json(chars_of(header.value), form)}));
-  return pairs;
+Json string_or_null(const std::optional<std::string>& bytes) {
+  return bytes ? Json(*bytes) : Json();
 }
 
 Error invalid_member(std::string_view name, std::string_view problem) {
@@ -67,7 +49,8 @@ Result<std::optional<std::string>> bytes_from_json(const Json& json, BytesForm f
   if (form == BytesForm::kText) return std::optional<std::string>(json.as_string());
   const auto decoded = decode_base64(json.as_string());
   if (!decoded) return invalid_member(name, "is not valid base64");
-  return std::optional<std::string>(chars_of(std::span(*decoded)));
+  return std::make_optional<std::string>(reinterpret_cast<const char*>(decoded->data()),
+                                         decoded->size());
 }
 
 /// The base64 form wins. The text is only compared, so that an edit of it is not silently lost.
@@ -76,7 +59,7 @@ Result<std::optional<std::string>> read_key_or_value(const Json& json, const std
   if (encoded == nullptr) return bytes_from_json(json[name], BytesForm::kText, name);
   ONCELOG_TRY_ASSIGN(auto bytes, bytes_from_json(*encoded, BytesForm::kBase64, name + "Base64"));
   const Json* const shown = json.find(name);
-  if (shown != nullptr && to_text(*shown) != to_text(bytes_to_json(bytes, BytesForm::kText)))
+  if (shown != nullptr && to_text(*shown) != to_text(string_or_null(bytes)))
     return contradiction(name);
   return bytes;
 }
@@ -104,7 +87,7 @@ Result<std::vector<ParsedRecord::Header>> read_header_members(const Json& json) 
                      headers_from_json(*encoded, BytesForm::kBase64, "headersBase64"));
   Json as_text = Json::array();
   for (const ParsedRecord::Header& header : headers)
-    as_text.push(Json::array({header.first, bytes_to_json(header.second, BytesForm::kText)}));
+    as_text.push(Json::array({header.first, string_or_null(header.second)}));
   const Json* const shown = json.find("headers");
   if (shown != nullptr && to_text(*shown) != to_text(as_text)) return contradiction("headers");
   return headers;
@@ -112,21 +95,47 @@ Result<std::vector<ParsedRecord::Header>> read_header_members(const Json& json) 
 
 }  // namespace
 
-Json record_to_json(const RecordView& record) {
-  const NullableText key = chars_of(record.key);
-  const NullableText value = chars_of(record.value);
-  Json json = Json::object({{"offset", record.offset}, {"timestamp", record.timestamp}});
-  json.set("key", bytes_to_json(key, BytesForm::kText));
-  json.set("value", bytes_to_json(value, BytesForm::kText));
-  json.set("headers", headers_to_json(record, BytesForm::kText));
-  if (is_binary(key)) json.set("keyBase64", bytes_to_json(key, BytesForm::kBase64));
-  if (is_binary(value)) json.set("valueBase64", bytes_to_json(value, BytesForm::kBase64));
-  const auto is_binary_header = [](const RecordHeaderView& header) {
-    return is_binary(header.key) || is_binary(chars_of(header.value));
-  };
-  if (std::ranges::any_of(record.headers, is_binary_header))
-    json.set("headersBase64", headers_to_json(record, BytesForm::kBase64));
-  return json;
+bool append_headers_json(std::string& out, const RecordView& record, BytesForm names,
+                         BytesForm values) {
+  bool is_utf8 = true;
+  out += '[';
+  for (const RecordHeaderView& header : record.headers) {
+    if (&header != record.headers.data()) out += ',';
+    out += '[';
+    is_utf8 &= append_bytes_json(out, std::as_bytes(std::span(header.key)), names);
+    out += ',';
+    is_utf8 &= append_bytes_json(out, header.value, values);
+    out += ']';
+  }
+  out += ']';
+  return is_utf8;
+}
+
+void append_record_json(std::string& out, const RecordView& record) {
+  using enum BytesForm;
+  out += R"({"offset":)";
+  append_integer(record.offset, out);
+  out += R"(,"timestamp":)";
+  append_integer(record.timestamp, out);
+  out += R"(,"key":)";
+  const bool key_is_utf8 = append_bytes_json(out, record.key, kText);
+  out += R"(,"value":)";
+  const bool value_is_utf8 = append_bytes_json(out, record.value, kText);
+  out += R"(,"headers":)";
+  const bool headers_are_utf8 = append_headers_json(out, record, kText, kText);
+  if (!key_is_utf8) {
+    out += R"(,"keyBase64":)";
+    append_bytes_json(out, record.key, kBase64);
+  }
+  if (!value_is_utf8) {
+    out += R"(,"valueBase64":)";
+    append_bytes_json(out, record.value, kBase64);
+  }
+  if (!headers_are_utf8) {
+    out += R"(,"headersBase64":)";
+    append_headers_json(out, record, kBase64, kBase64);
+  }
+  out += '}';
 }
 
 bool is_consume_summary(const Json& json) {

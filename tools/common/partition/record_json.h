@@ -3,6 +3,7 @@
 // FORMAT  see docs/reference/cli.md#records-as-json.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -25,13 +26,20 @@ struct ParsedRecord {
   std::vector<Header> headers;
 };
 
-/// A key, value or list of headers that is not UTF-8 also gets a member in base64.
-Json record_to_json(const RecordView& record);
+enum class BytesForm : std::uint8_t { kText, kBase64 };
+
+/// Appends one record's JSON, without a newline. A key, value or list of headers that is not UTF-8
+/// also gets a member in base64.
+void append_record_json(std::string& out, const RecordView& record);
+
+/// Appends the headers as [name, value] pairs. Returns false if some text is not UTF-8.
+bool append_headers_json(std::string& out, const RecordView& record, BytesForm names,
+                         BytesForm values);
 
 /// Whether this is the line that `consume` prints after the records.
 bool is_consume_summary(const Json& json);
 
-/// The inverse of `record_to_json`. Only the value is required, and the offset is ignored.
+/// The inverse of `append_record_json`. Only the value is required, and the offset is ignored.
 ///
 /// Errors:
 /// - kInvalidArgument: a member is unknown or invalid, or contradicts its base64 form.
