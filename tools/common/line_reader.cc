@@ -5,6 +5,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
+
+#include <poll.h>
 
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
@@ -17,8 +20,15 @@ constexpr const char* kName = "standard input";
 
 }  // namespace
 
+bool LineReader::wait_for_input(std::int64_t timeout_ns) const {
+  pollfd input{fd_, POLLIN, 0};
+  const auto timeout_ms = std::clamp<std::int64_t>(timeout_ns / 1'000'000, 0, INT_MAX);
+  return ::poll(&input, 1, static_cast<int>(timeout_ms)) > 0;
+}
+
 Status LineReader::refill() {
-  constexpr std::size_t kChunkBytes = 16 << 10;
+  constexpr std::size_t kChunkBytes = 64 << 10;
+  ONCELOG_TRY(before_read_());
   buffer_.resize(kChunkBytes);
   consumed_ = 0;
   wait_for_input_or_interrupt(fd_);

@@ -1,8 +1,12 @@
 oncelog_add_tests(oncelog_writes_tests unit
+  ../../txn/cost/call_counter.cc
   advice_test.cc
+  command_cost_test.cc
   every_command_test.cc
   interrupt_test.cc
+  many_partitions_test.cc
   overlay_test.cc
+  produce_batches_test.cc
   produce_input_test.cc
   recover_transactions_test.cc
   refused_start_test.cc

@@ -17,9 +17,9 @@
 #include "tools/common/commands.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/json.h"
-#include "tools/common/line_reader.h"
 #include "tools/common/metadata/stored_topic_config.h"
 #include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/partition/line_appender.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/log_settings.h"
 #include "tools/common/partition/record_parser.h"
@@ -29,12 +29,6 @@
 namespace oncelog::tools {
 namespace {
 
-/// What a record may take beside its key and value, with room to spare.
-constexpr std::size_t kRecordOverheadBytes = 64;
-constexpr std::size_t kHeaderOverheadBytes = 10;
-/// A byte takes up to six characters as text in JSON, and its share of the base64 form.
-constexpr std::size_t kJsonBytesPerByteMax = 8;
-
 struct ProduceArguments : WriteFlags {
   std::string directory;
   std::string input_format;
@@ -42,7 +36,7 @@ struct ProduceArguments : WriteFlags {
   std::vector<std::string> settings;
   std::string codec;
   std::string durability;
-  std::int64_t batch_records = 100;
+  std::int64_t batch_records = kProduceBatchRecordsMax;
   bool transaction = false;
   bool abort = false;
   bool force = false;
@@ -54,12 +48,11 @@ struct ProduceArguments : WriteFlags {
     if (input_format == "json") return InputFormat::kJson;
     return input_format == "raw" ? InputFormat::kRaw : InputFormat::kText;
   }
-};
-
-/// Who writes: none, or a producer that goes on where the log knows it.
-struct ProducerPosition {
-  ProducerIdentity identity;
-  Sequence next_sequence = kNoSequence;
+  std::string missing_key_advice() const {
+    return text("give each line a key{}{}",
+                format() == InputFormat::kJson ? "" : " with --key-separator",
+                force ? "" : ", or use --force");
+  }
 };
 
 /// A broker would take the first batch of its own producer with the same id for a duplicate. Kafka
@@ -73,21 +66,32 @@ ProducerId unused_producer_id(const std::vector<ProducerInfo>& known) {
   }
 }
 
-Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& options) {
-  ProducerPosition writer;
-  if (!options.transaction && !options.producer_id) return writer;
+/// A producer that the log knows continues its sequences.
+Result<RecordBatchOptions> first_batch_options(const Log& log, const ProduceArguments& options) {
+  RecordBatchOptions batch{.transactional = options.transaction, .codec = codec_of(options.codec)};
+  if (!options.transaction && !options.producer_id) return batch;
   ONCELOG_TRY_ASSIGN(const LogState state, log.state());
-  writer.identity.epoch = static_cast<ProducerEpoch>(options.producer_epoch);
-  writer.identity.id = options.producer_id.value_or(unused_producer_id(state.producers));
-  writer.next_sequence = 0;
+  batch.producer.epoch = static_cast<ProducerEpoch>(options.producer_epoch);
+  batch.producer.id = options.producer_id.value_or(unused_producer_id(state.producers));
+  batch.base_sequence = 0;
   for (const ProducerInfo& producer : state.producers) {
-    if (producer.producer_id == writer.identity.id && producer.epoch == writer.identity.epoch &&
+    if (producer.producer_id == batch.producer.id && producer.epoch == batch.producer.epoch &&
         !producer.batches.empty()) {
-      writer.next_sequence = static_cast<Sequence>(
+      batch.base_sequence = static_cast<Sequence>(
           (std::int64_t{producer.batches.back().last_sequence} + 1) & INT32_MAX);
     }
   }
-  return writer;
+  return batch;
+}
+
+Result<LineAppenderOptions> appender_options(const Log& log, const ProduceArguments& options) {
+  LineAppenderOptions appender{.format = options.format(),
+                               .key_separator = unescape_separator(options.key_separator),
+                               .batch_records_max = options.batch_records};
+  ONCELOG_TRY_ASSIGN(appender.batch, first_batch_options(log, options));
+  if (options.requires_keys || log.options().cleanup_compact)
+    appender.missing_key_advice = options.missing_key_advice();
+  return appender;
 }
 
 /// Kafka sets a partition aside unless its metadata log lists it.
@@ -134,141 +138,10 @@ Result<bool> check_produced_topic(const ProduceArguments& options) {
          topic.config.at("cleanup.policy").contains("compact");
 }
 
-Error missing_key_error(const ProduceArguments& options, std::int64_t line) {
-  return make_error(
-             ErrorCode::kPolicyViolation,
-             text("line {} has no key, but the topic is compacted; give each line a key{}{}", line,
-                  options.format() == InputFormat::kJson ? "" : " with --key-separator",
-                  options.force ? "" : ", or use --force"))
-      .at(options.directory);
-}
-
-/// At least the encoded size.
-std::size_t size_bound(const ParsedRecord& record) {
-  const auto size_of = [](const std::optional<std::string>& bytes) {
-    return bytes ? bytes->size() : 0;
-  };
-  std::size_t bytes = kRecordOverheadBytes + size_of(record.key) + size_of(record.value);
-  for (const ParsedRecord::Header& header : record.headers)
-    bytes += kHeaderOverheadBytes + header.first.size() + size_of(header.second);
-  return bytes;
-}
-
-struct Produced {
-  ProducerIdentity producer;
-  std::int64_t records = 0;
-  Offset first_offset = kNoOffset;
-  Offset last_offset = kNoOffset;
-  Offset marker_offset = kNoOffset;
-  bool is_committed = false;
-};
-
-/// Collects lines into batches and appends them one by one.
-class LineAppender {
- public:
-  LineAppender(Log& log, const ProduceArguments& options, const ProducerPosition& writer,
-               Clock& clock)
-      : log_(log), options_(options), writer_(writer), clock_(clock), produced_{writer.identity} {}
-
-  /// Stores the records before an invalid line, so that a retry can start at that line.
-  Status run(RecordParser& parser) {
-    const auto bytes_max = static_cast<std::size_t>(log_.options().message_bytes_max);
-    const bool requires_keys = options_.requires_keys || log_.options().cleanup_compact;
-    while (true) {
-      const Result<std::optional<ParsedRecord>> parsed = parser.next();
-      if (!parsed.ok() || !parsed->has_value()) {
-        ONCELOG_TRY(flush());
-        return parsed.status();
-      }
-      const ParsedRecord& record = **parsed;
-      if (requires_keys && !record.key) {
-        ONCELOG_TRY(flush());
-        return missing_key_error(options_, parser.line());
-      }
-      if (builder_ && builder_->size_bytes() + size_bound(record) > bytes_max) ONCELOG_TRY(flush());
-      add(record, parser.line());
-      if (builder_->record_count() >= options_.batch_records) ONCELOG_TRY(flush());
-    }
-  }
-
-  Status end_transaction(ControlType type) {
-    const EndTxnMarker marker{type, 0};
-    AppendOptions append;
-    append.origin = AppendOrigin::kCoordinator;
-    ONCELOG_TRY_ASSIGN(
-        const AppendResult result,
-        log_.append(make_end_txn_marker(writer_.identity, marker, clock_.wall_ms()), append));
-    produced_.marker_offset = result.first_offset;
-    produced_.is_committed = type == ControlType::kCommit;
-    return {};
-  }
-
-  const Produced& produced() const { return produced_; }
-
- private:
-  void add(const ParsedRecord& parsed, std::int64_t line) {
-    if (!builder_) {
-      RecordBatchOptions batch;
-      batch.producer = writer_.identity;
-      batch.base_sequence = writer_.next_sequence;
-      batch.transactional = options_.transaction;
-      batch.codec = codec_of(options_.codec);
-      builder_.emplace(batch);
-      first_line_ = line;
-    }
-    last_line_ = line;
-    RecordInput record{parsed.timestamp_ms.value_or(clock_.wall_ms()), parsed.key, parsed.value};
-    for (const ParsedRecord::Header& header : parsed.headers)
-      record.headers.push_back({header.first, header.second});
-    builder_->add(record);
-  }
-
-  Status flush() {
-    if (!builder_) return {};
-    const std::int32_t count = builder_->record_count();
-    Buffer batch = std::move(*builder_).finish();
-    builder_.reset();
-    // Only --force reaches an internal topic, where a client's records would have to be decodable.
-    const AppendOrigin origin = is_coordinator_topic(log_.name().topic) ? AppendOrigin::kCoordinator
-                                                                        : AppendOrigin::kClient;
-    const Result<AppendResult> appended = log_.append(std::move(batch), {.origin = origin});
-    if (!appended.ok()) {
-      Error error = appended.error();
-      if (error.path == to_string(log_.name())) error.path = log_.directory();
-      error.message += first_line_ == last_line_
-                           ? text(" (input line {})", last_line_)
-                           : text(" (input lines {} to {})", first_line_, last_line_);
-      return error;
-    }
-    if (writer_.next_sequence != kNoSequence)
-      writer_.next_sequence =
-          static_cast<Sequence>((std::int64_t{writer_.next_sequence} + count) & INT32_MAX);
-    if (produced_.first_offset == kNoOffset) produced_.first_offset = appended->first_offset;
-    produced_.last_offset = appended->last_offset;
-    produced_.records += count;
-    return {};
-  }
-
-  Log& log_;
-  const ProduceArguments& options_;
-  ProducerPosition writer_;
-  Clock& clock_;
-  std::optional<RecordBatchBuilder> builder_;
-  std::int64_t first_line_ = 0;  // of the records in `builder_`
-  std::int64_t last_line_ = 0;
-  Produced produced_;
-};
-
 Status append_lines(const EditedLog& edited, const ProduceArguments& options,
                     LineAppender& appender) {
-  const auto bytes_max = static_cast<std::size_t>(
-      std::min<std::int64_t>(edited.log.options().decompressed_bytes_max, INT32_MAX));
-  LineReader lines(STDIN_FILENO, options.format() == InputFormat::kJson
-                                     ? bytes_max * kJsonBytesPerByteMax
-                                     : bytes_max);
-  RecordParser parser(lines, options.format(), unescape_separator(options.key_separator));
-  Status status = appender.run(parser);
-  for (const std::string& warning : parser.warnings())
+  Status status = appender.run();
+  for (const std::string& warning : appender.warnings())
     print_error(warning);
   if (options.transaction && appender.produced().records > 0) {
     // Ctrl-C also ends the process that writes to the pipe, so the end of input proves nothing.
@@ -336,7 +209,7 @@ int run(ProduceArguments options) {
   if (!is_compacted.ok()) return fail(is_compacted.error());
   options.requires_keys = *is_compacted && !options.force;
   if (options.requires_keys && !reads_json && options.key_separator.empty())
-    return fail(missing_key_error(options, 1));
+    return fail(missing_key_error(1, options.missing_key_advice()).at(options.directory));
   defer_interrupts();
   LogEdit edit{
       .directory = options.directory,
@@ -356,8 +229,8 @@ int run(ProduceArguments options) {
     // That call replaces all options, which cannot remove these bytes.
     if (const auto data = config->find("user.data"); data != config->end() && data->second.empty())
       ONCELOG_TRY(edited.log.configure({*data}));
-    ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
-    LineAppender appender(edited.log, options, writer, edited.io.clock());
+    ONCELOG_TRY_ASSIGN(LineAppenderOptions batching, appender_options(edited.log, options));
+    LineAppender appender(STDIN_FILENO, edited.log, edited.io, std::move(batching));
     Status appended = append_lines(edited, options, appender);
     produced = appender.produced();
     if (!produced->is_committed) interrupt = pending_interrupt();
@@ -378,11 +251,12 @@ void add_produce(Cli& cli) {
   Command command =
       cli.add("produce",
               "Append lines from standard input as records.\n"
-              "DIR is <data directory>/<topic>-<partition> and is created if missing. By\n"
-              "default each batch is synced before the next is written. After an error, prints\n"
-              "the offsets that were stored and aborts the transaction, if any. Locks the data\n"
-              "directory, so the broker must be stopped. Ctrl-C stores the complete lines read\n"
-              "so far and also aborts the transaction.",
+              "DIR is <data directory>/<topic>-<partition> and is created if missing. A batch\n"
+              "ends at 90% of max.message.bytes or of segment.bytes, or after 10 ms if no input\n"
+              "is ready. By default each batch is synced before the next is written. After an\n"
+              "error, prints the offsets that were stored and aborts the transaction, if any.\n"
+              "Locks the data directory, so the broker must be stopped. Ctrl-C stores the\n"
+              "complete lines read so far and also aborts the transaction.",
               "seq 1000 | oncelog produce data/orders-0 --transaction");
   command.path("DIR", options->directory, "partition directory")
       .choice("--input-format", options->input_format, {"text", "json", "raw"},
@@ -394,7 +268,8 @@ void add_produce(Cli& cli) {
              "a topic setting as NAME=VALUE, stored with the log; repeatable")
       .choice("--codec", options->codec, {"none", "gzip", "snappy", "lz4", "zstd"},
               "compression codec")
-      .number("--batch-records", options->batch_records, "records per batch", 1, 1'000'000)
+      .number("--batch-records", options->batch_records, "maximum records per batch", 1,
+              kProduceBatchRecordsMax)
       .choice("--durability", options->durability, {"durable", "written"},
               "wait for fsync, or for the write only")
       .flag("--transaction", options->transaction, "write all input in one transaction")

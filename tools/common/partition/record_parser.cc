@@ -8,6 +8,7 @@
 namespace oncelog::tools {
 namespace {
 
+constexpr const RecordInput* kNoInputRecord = nullptr;
 constexpr std::string_view kUtf8ByteOrderMark = "\xef\xbb\xbf";
 
 /// UTF-32 in little-endian order starts like UTF-16.
@@ -20,21 +21,6 @@ bool is_consume_record(std::string_view line) {
   if (!line.starts_with(R"({"offset":)")) return false;
   const Result<Json> json = parse_json(line);
   return json.ok() && record_from_json(*json).ok();
-}
-
-/// Returns nothing for a line that has no record.
-Result<std::optional<ParsedRecord>> parse_json_line(std::string_view line) {
-  if (line.find_first_not_of(" \t\r") == std::string_view::npos)
-    return std::optional<ParsedRecord>();
-  const Result<Json> json = parse_json(line);
-  if (!json.ok()) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      text("{}; expected one JSON object per line, and this line starts with '{}'",
-                           json.error().message, line.substr(0, 40)));
-  }
-  if (is_consume_summary(*json)) return std::optional<ParsedRecord>();
-  ONCELOG_TRY_ASSIGN(ParsedRecord record, record_from_json(*json));
-  return std::optional(std::move(record));
 }
 
 }  // namespace
@@ -59,24 +45,25 @@ std::string unescape_separator(std::string_view separator) {
   return out;
 }
 
-Result<std::optional<ParsedRecord>> RecordParser::next() {
+Result<const RecordInput*> RecordParser::next() {
+  from_json_.reset();
   while (true) {
-    ONCELOG_TRY_ASSIGN(const std::optional<std::string_view> line, lines_.next());
-    if (!line) return std::optional<ParsedRecord>();
-    ++line_;
-    Result<std::optional<ParsedRecord>> record = parse(*line);
     lines_.release_line();
+    ONCELOG_TRY_ASSIGN(const std::optional<std::string_view> line, lines_.next());
+    if (!line) return kNoInputRecord;
+    ++line_;
+    Result<const RecordInput*> record = parse(*line);
     if (!record.ok()) {
       return make_error(record.error().code, text("line {}: {}", line_, record.error().message))
           .with_cause_of(record.error())
           .at("standard input");
     }
-    if (record->has_value()) return record;
+    if (*record != nullptr) return record;
   }
 }
 
-Result<std::optional<ParsedRecord>> RecordParser::parse(std::string_view line) {
-  if (format_ == InputFormat::kRaw) return std::optional(split(line));
+Result<const RecordInput*> RecordParser::parse(std::string_view line) {
+  if (format_ == InputFormat::kRaw) return split(line);
   if (line_ == 1 && has_wide_byte_order_mark(line)) {
     return make_error(ErrorCode::kInvalidArgument,
                       "the input is UTF-16 or UTF-32; convert it with `iconv -f UTF-16 -t UTF-8`, "
@@ -85,28 +72,47 @@ Result<std::optional<ParsedRecord>> RecordParser::parse(std::string_view line) {
   // Concatenated files have a byte order mark on later lines too.
   if (line.starts_with(kUtf8ByteOrderMark)) {
     line.remove_prefix(kUtf8ByteOrderMark.size());
-    if (line.empty() && lines_.at_end()) return std::optional<ParsedRecord>();  // an empty file
+    if (line.empty() && lines_.at_end()) return kNoInputRecord;  // an empty file
   }
   if (line.ends_with('\r')) line.remove_suffix(1);
   if (format_ == InputFormat::kJson) return parse_json_line(line);
   if (line_ == 1) looks_like_json_records_ = is_consume_record(line);
   if (line.contains('\r')) with_carriage_return_.add(line_);
-  return std::optional(split(line));
+  return split(line);
 }
 
-ParsedRecord RecordParser::split(std::string_view line) {
-  ParsedRecord record;
+Result<const RecordInput*> RecordParser::parse_json_line(std::string_view line) {
+  if (line.find_first_not_of(" \t\r") == std::string_view::npos) return kNoInputRecord;
+  const Result<Json> json = parse_json(line);
+  if (!json.ok()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("{}; expected one JSON object per line, and this line starts with '{}'",
+                           json.error().message, line.substr(0, 40)));
+  }
+  lines_.release_line();
+  if (is_consume_summary(*json)) return kNoInputRecord;
+  ONCELOG_TRY_ASSIGN(ParsedRecord read, record_from_json(*json));
+  const ParsedRecord& parsed = from_json_.emplace(std::move(read));
+  record_ = {parsed.timestamp_ms.value_or(clock_.wall_ms()), parsed.key, parsed.value};
+  for (const ParsedRecord::Header& header : parsed.headers)
+    record_.headers.push_back({header.first, header.second});
+  return &std::as_const(record_);
+}
+
+const RecordInput* RecordParser::split(std::string_view line) {
+  record_.timestamp_ms = clock_.wall_ms();
+  record_.key.reset();
   if (!key_separator_.empty()) {
     const std::size_t at = line.find(key_separator_);
     if (at == std::string_view::npos) {
       without_separator_.add(line_);
     } else {
-      record.key = line.substr(0, at);
+      record_.key = line.substr(0, at);
       line.remove_prefix(at + key_separator_.size());
     }
   }
-  record.value = line;
-  return record;
+  record_.value = line;
+  return &record_;
 }
 
 std::vector<std::string> RecordParser::warnings() const {

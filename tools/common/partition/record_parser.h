@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/io.h"
+#include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 
 #include "tools/common/line_reader.h"
@@ -24,19 +26,20 @@ enum class InputFormat : std::uint8_t {
 /// Replaces \t and \xHH. Any other backslash stands for itself.
 std::string unescape_separator(std::string_view separator);
 
-/// LIFETIME  borrows `lines`.
+/// LIFETIME  borrows `lines` and `clock`.
 class RecordParser {
  public:
-  /// With an empty `key_separator`, text and raw records have no key.
-  RecordParser(LineReader& lines, InputFormat format, std::string key_separator)
-      : lines_(lines), format_(format), key_separator_(std::move(key_separator)) {}
+  /// With an empty `key_separator`, text and raw records have no key. `clock` gives a record its
+  /// timestamp if the line has none.
+  RecordParser(LineReader& lines, Clock& clock, InputFormat format, std::string key_separator)
+      : lines_(lines), clock_(clock), format_(format), key_separator_(std::move(key_separator)) {}
 
-  /// Returns nothing at the end of the input.
+  /// Returns a record that is valid until the next call, or null at the end of the input.
   ///
   /// Errors:
   /// - kInvalidArgument: the input is UTF-16 or UTF-32, or a line of JSON is not a record.
   /// - Those of `LineReader::next`.
-  Result<std::optional<ParsedRecord>> next();
+  Result<const RecordInput*> next();
   /// The line number of the last record, counted from 1.
   std::int64_t line() const { return line_; }
   /// Messages about lines that were probably not read as the user intended.
@@ -52,12 +55,17 @@ class RecordParser {
     }
   };
 
-  Result<std::optional<ParsedRecord>> parse(std::string_view line);
-  ParsedRecord split(std::string_view line);
+  /// These return null for a line that has no record.
+  Result<const RecordInput*> parse(std::string_view line);
+  Result<const RecordInput*> parse_json_line(std::string_view line);
+  const RecordInput* split(std::string_view line);
 
   LineReader& lines_;
+  Clock& clock_;
   const InputFormat format_;
   const std::string key_separator_;
+  RecordInput record_;  // points into the line or into `from_json_`
+  std::optional<ParsedRecord> from_json_;
   std::int64_t line_ = 0;
   Occurrences without_separator_;
   Occurrences with_carriage_return_;
