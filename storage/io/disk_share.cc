@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "storage/io/os_error.h"
+#include "storage/io/page_cache.h"
 
 namespace oncelog {
 namespace {
@@ -37,6 +38,40 @@ Result<std::int64_t> shrink_by_piece(FileSystem& files, const std::string& path)
   const std::int64_t size = (stat->size - 1) / piece * piece;
   ONCELOG_TRY((*file)->truncate(size));
   return stat->size - size;
+}
+
+/// Waits until the page at `position` is cached.
+Status load_page(File& file, std::int64_t position) {
+  std::byte discarded{};
+  return file.read_at(position, {&discarded, 1}).status();
+}
+
+/// The kernel keeps the folios that are dirty or lent.
+void advise_eviction(int descriptor, std::int64_t position) {
+  const std::int64_t piece = removal_piece_bytes();
+  static_cast<void>(
+      ::posix_fadvise(descriptor, position / piece * piece, piece, POSIX_FADV_DONTNEED));
+}
+
+/// `evict_page` without cachestat. A miss alone does not show that the page was evicted:
+/// * A page with the read-ahead mark misses: the read loads its neighbours, or some kernels refuse
+///   it. The mark is the same bit as PG_reclaim, which an attempt to evict a page sets if that is
+///   dirty or under writeback. So this syncs first, and a blocking read then clears the mark.
+/// * The file system or a filter may refuse every such read. So it must hit before the eviction.
+/// * A lock or an unrelated page fault can cause a single miss. So it takes two, with a hit
+/// between.
+///
+/// The page that the probe itself loads is a new one, which no socket has.
+Result<bool> evict_and_probe(File& file, std::int64_t position) {
+  const int descriptor = file.native_handle();
+  ONCELOG_TRY(file.sync());
+  for (int misses = 0; misses < 2; ++misses) {
+    ONCELOG_TRY(load_page(file, position));
+    if (probe_by_reading(descriptor, position, 1) != CacheProbe::kHit) return false;
+    advise_eviction(descriptor, position);
+    if (probe_by_reading(descriptor, position, 1) != CacheProbe::kMiss) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -70,16 +105,14 @@ Status remove_throttled(FileSystem& files, const std::string& path) {
 Result<bool> evict_page(File& file, std::int64_t position) {
   const int descriptor = file.native_handle();
   if (descriptor < 0) return true;  // `sendfile` needs a descriptor
+  ONCELOG_TRY(load_page(file, position));
+  if (!count_cached_pages(descriptor, position, 1)) return evict_and_probe(file, position);
   // A file system that keeps its pages elsewhere reports even one that was just read as uncached.
-  std::byte probe{};
-  ONCELOG_TRY(file.read_at(position, {&probe, 1}).status());
   ONCELOG_TRY_ASSIGN(const bool is_reported, file.is_cached(position, 1));
   if (!is_reported) return false;
-  const std::int64_t piece = removal_piece_bytes();
   for (const bool syncs : {false, true}) {
     if (syncs) ONCELOG_TRY(file.sync());  // dirty pages are not evicted
-    static_cast<void>(
-        ::posix_fadvise(descriptor, position / piece * piece, piece, POSIX_FADV_DONTNEED));
+    advise_eviction(descriptor, position);
     ONCELOG_TRY_ASSIGN(const bool is_cached, file.is_cached(position, 1));
     if (!is_cached) return true;
   }

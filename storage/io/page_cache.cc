@@ -57,7 +57,7 @@ long blocks_read_by_thread() {
 
 /// RWF_NOWAIT starts read-ahead for missing pages, and a fast disk can deliver them before the call
 /// returns. The thread's count of blocks read reveals that.
-bool reads_without_disk(int fd, std::int64_t position, std::int64_t bytes) {
+CacheProbe read_without_disk(int fd, std::int64_t position, std::int64_t bytes) {
   std::array<std::byte, 4096> discarded{};
   std::array<iovec, 256> parts{};
   parts.fill({discarded.data(), discarded.size()});
@@ -68,25 +68,27 @@ bool reads_without_disk(int fd, std::int64_t position, std::int64_t bytes) {
     if (whole == 0) parts.front().iov_len = static_cast<std::size_t>(end - position);
     const ssize_t got =
         ::preadv2(fd, parts.data(), std::max(static_cast<int>(whole), 1), position, RWF_NOWAIT);
-    if (got <= 0) return false;
+    if (got <= 0) return got < 0 && errno == EAGAIN ? CacheProbe::kMiss : CacheProbe::kUnknown;
     position += got;
   }
-  return blocks >= 0 && blocks_read_by_thread() == blocks;
-}
-
-/// A miss loads pages without the scheduler. With the kernel's read-ahead off, and a long range's
-/// last byte first, those are few.
-bool probe_by_reading(int fd, std::int64_t position, std::int64_t bytes) {
-  constexpr std::int64_t kShortBytesMax = 32 << 10;
-  static_cast<void>(::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM));
-  const bool is_resident =
-      (bytes <= kShortBytesMax || reads_without_disk(fd, position + bytes - 1, 1)) &&
-      reads_without_disk(fd, position, bytes);
-  static_cast<void>(::posix_fadvise(fd, 0, 0, POSIX_FADV_NORMAL));
-  return is_resident;
+  const long blocks_after = blocks_read_by_thread();
+  if (blocks < 0 || blocks_after < 0) return CacheProbe::kUnknown;
+  return blocks_after == blocks ? CacheProbe::kHit : CacheProbe::kMiss;
 }
 
 }  // namespace
+
+/// A miss loads pages without the scheduler. With the kernel's read-ahead off, and a long range's
+/// last byte first, those are few.
+CacheProbe probe_by_reading(int fd, std::int64_t position, std::int64_t bytes) {
+  constexpr std::int64_t kShortBytesMax = 32 << 10;
+  static_cast<void>(::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM));
+  CacheProbe found =
+      bytes <= kShortBytesMax ? CacheProbe::kHit : read_without_disk(fd, position + bytes - 1, 1);
+  if (found == CacheProbe::kHit) found = read_without_disk(fd, position, bytes);
+  static_cast<void>(::posix_fadvise(fd, 0, 0, POSIX_FADV_NORMAL));
+  return found;
+}
 
 std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, std::int64_t bytes) {
   if (has_seccomp_filter()) return std::nullopt;
@@ -104,7 +106,7 @@ std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, st
 
 bool is_range_resident(int fd, std::int64_t position, std::int64_t bytes) {
   if (bytes <= 0) return true;
-  return has_seccomp_filter() ? probe_by_reading(fd, position, bytes)
+  return has_seccomp_filter() ? probe_by_reading(fd, position, bytes) == CacheProbe::kHit
                               : is_in_core(fd, position, bytes);
 }
 

@@ -1,22 +1,15 @@
 // Corruption that only a real page cache can hide, with and without the calls that inspect it.
 #include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
-#include <functional>
-#include <thread>
-
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 
 #include "storage/io/page_cache.h"
 #include "storage/segment/file_names.h"
 #include "tests/support/assert_ok.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/thread_filter.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -29,31 +22,6 @@ long blocks_read() {
   struct rusage usage {};
   ::getrusage(RUSAGE_SELF, &usage);
   return usage.ru_inblock;  // NOLINT(cppcoreguidelines-pro-type-union-access)
-}
-
-enum class Filter : std::uint8_t { kNone, kNoMincoreOrCachestat };
-
-/// A call of mincore or cachestat ends the process, as under systemd's @system-service.
-bool install(Filter filter) {
-  if (filter == Filter::kNone) return true;
-  constexpr std::uint32_t kCachestat = 451;
-  std::array<sock_filter, 6> lines{{{BPF_LD | BPF_W | BPF_ABS, 0, 0, 0},
-                                    {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_mincore},
-                                    {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_KILL_PROCESS},
-                                    {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, kCachestat},
-                                    {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_KILL_PROCESS},
-                                    {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}}};
-  const sock_fprog program{lines.size(), lines.data()};
-  return ::prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL) == 0 &&
-         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
-}
-
-/// A filter applies only to the thread that installs it.
-void run_under(Filter filter, const std::function<void()>& check) {
-  std::thread([&] {
-    ASSERT_TRUE(install(filter));
-    check();
-  }).join();
 }
 
 /// A log with one sealed segment of 8 MiB.

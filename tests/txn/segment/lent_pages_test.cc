@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -12,9 +13,12 @@
 #include <gtest/gtest.h>
 
 #include "storage/io/disk_share.h"
+#include "storage/io/page_cache.h"
 #include "storage/io/unique_fd.h"
+#include "tests/storage/io/sandbox.h"
 #include "tests/support/assert_ok.h"
 #include "tests/support/golden.h"
+#include "tests/support/thread_filter.h"
 #include "tests/txn/datadir/full_disk_support.h"
 #include "tests/txn/log_support.h"
 
@@ -75,13 +79,80 @@ TEST_F(LentPages, SurviveTheGradualRemovalOfTheirFile) {
   EXPECT_TRUE(peer.receives_what_was_sent());
 }
 
-TEST_F(LentPages, CannotBeEvicted) {
+class PageEviction : public LentPages, public ::testing::WithParamInterface<Filter> {
+ protected:
+  static constexpr std::int64_t kFileBytes = 4 << 20;
+
+  static bool evicts(File& file, std::int64_t position) {
+    bool is_evicted = false;
+    run_under(GetParam(), [&] { is_evicted = evict_page(file, position).value(); });
+    return is_evicted;
+  }
+  static void drop_cache(File& file) {
+    ASSERT_OK(file.sync());
+    ASSERT_EQ(::posix_fadvise(file.native_handle(), 0, 0, POSIX_FADV_DONTNEED), 0);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Filters, PageEviction,
+                         ::testing::Values(Filter::kNone, Filter::kNoMincoreOrCachestat));
+
+TEST_P(PageEviction, FailsForALentPageThatIsDirtyOrClean) {
   const std::shared_ptr<File> file = create_file(10'000);
   SlowPeer peer({file, 0, 10'000});
 
-  EXPECT_FALSE(evict_page(*file, 5'000).value());
+  EXPECT_FALSE(evicts(*file, 5'000));
+  ASSERT_OK(file->sync());
+  EXPECT_FALSE(evicts(*file, 5'000));
 
   EXPECT_TRUE(peer.receives_what_was_sent());
+}
+
+// The neighbours of the lent page are evicted, so any read-ahead of the probe would reach the disk.
+TEST_P(PageEviction, FailsForALentPageThatReadAheadLoaded) {
+  const std::shared_ptr<File> file = create_file(kFileBytes);
+  drop_cache(*file);
+  for (std::int64_t position = 0; position < 256 << 10; position += 4096) {
+    SlowPeer peer({file, position, 4096});
+    EXPECT_FALSE(evicts(*file, position + 100)) << position;
+  }
+}
+
+// A folio can be larger than the lent range, so the result depends on the file system.
+TEST_P(PageEviction, AllowsOnlyATruncationThatLeavesLentBytesIntact) {
+  for (const std::int64_t size : {100, 4096, 60'000, 65'536, 70'000}) {
+    const std::shared_ptr<File> file = create_file(kFileBytes);
+    SlowPeer peer({file, 68'000, 30'000});
+
+    if (evicts(*file, size)) {
+      ASSERT_OK(file->truncate(size));
+    }
+
+    EXPECT_TRUE(peer.receives_what_was_sent()) << size;
+  }
+}
+
+TEST_P(PageEviction, SucceedsOnceThePeerHasReadThePage) {
+  const std::shared_ptr<File> file = create_file(kFileBytes);
+  drop_cache(*file);
+  if (probe_by_reading(file->native_handle(), 0, 1) != CacheProbe::kMiss)
+    GTEST_SKIP() << "TMPDIR is not on a block device";
+  SlowPeer peer({create_file(kFileBytes), 0, 10'000});
+  ASSERT_TRUE(peer.receives_what_was_sent());
+
+  EXPECT_TRUE(evicts(*file, 5'000));
+}
+
+TEST_F(LentPages, AreNotReportedAsEvictedIfAFilterRefusesTheProbe) {
+  const std::shared_ptr<File> file = create_file(10'000);
+  SlowPeer peer({file, 0, 10'000});
+  for (const long call : {SYS_preadv2, SYS_getrusage}) {
+    for (const int error : {EAGAIN, EPERM, ENOSYS, EOPNOTSUPP}) {
+      run_under(Filter::kNoMincoreOrCachestat, [&] {
+        refuse_call(call, error);
+        EXPECT_FALSE(evict_page(*file, 5'000).value()) << call << ' ' << error;
+      });
+    }
+  }
 }
 
 TEST_F(LentPages, SurviveATruncationOfTheLogAlsoAfterAReload) {
