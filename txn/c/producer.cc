@@ -12,6 +12,7 @@
 #include "txn/c/identity.h"
 #include "txn/c/offsets.h"
 #include "txn/c/records.h"
+#include "txn/client/try_send.h"
 
 namespace oncelog::c {
 namespace {
@@ -24,14 +25,23 @@ Result<RecordInput> import_sent_record(const oncelog_record* record) {
   return input;
 }
 
+Result<RecordInput> import_send(oncelog_producer* producer, oncelog_log* log,
+                                const oncelog_record* record) {
+  ONCELOG_REQUIRE(producer);
+  ONCELOG_TRY(check_log_of(*producer->owner, log));
+  return import_sent_record(record);
+}
+
+Result<RecordInput> import_send_to(oncelog_producer* producer, const char* topic,
+                                   const oncelog_record* record) {
+  ONCELOG_REQUIRE(producer);
+  ONCELOG_REQUIRE(topic);
+  return import_sent_record(record);
+}
+
 Status send_record(oncelog_producer* producer, oncelog_log* log, const oncelog_record* record,
                    const std::function<void(Result<Offset>)>& done) {
-  const auto check = [&]() -> Result<RecordInput> {
-    ONCELOG_REQUIRE(producer);
-    ONCELOG_TRY(check_log_of(*producer->owner, log));
-    return import_sent_record(record);
-  };
-  const Result<RecordInput> input = check();
+  const Result<RecordInput> input = import_send(producer, log, record);
   if (input.ok()) return producer->producer->send(log->log->name(), *input, done);
   if (done) done(input.error());
   return input.error();
@@ -78,10 +88,30 @@ oncelog_error* oncelog_producer_send(oncelog_producer* producer, oncelog_log* lo
 oncelog_error* oncelog_producer_send_to(oncelog_producer* producer, const char* topic,
                                         const oncelog_record* record) {
   return guarded([&]() -> Status {
-    ONCELOG_REQUIRE(producer);
-    ONCELOG_REQUIRE(topic);
-    ONCELOG_TRY_ASSIGN(const RecordInput input, import_sent_record(record));
+    ONCELOG_TRY_ASSIGN(const RecordInput input, import_send_to(producer, topic, record));
     return producer->producer->send_to(topic, input);
+  });
+}
+
+oncelog_error* oncelog_producer_try_send(oncelog_producer* producer, oncelog_log* log,
+                                         const oncelog_record* record, int32_t* is_sent) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(is_sent);
+    *is_sent = 0;
+    ONCELOG_TRY_ASSIGN(const RecordInput input, import_send(producer, log, record));
+    *is_sent = try_send(*producer->producer, log->log->name(), input) ? 1 : 0;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_producer_try_send_to(oncelog_producer* producer, const char* topic,
+                                            const oncelog_record* record, int32_t* is_sent) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(is_sent);
+    *is_sent = 0;
+    ONCELOG_TRY_ASSIGN(const RecordInput input, import_send_to(producer, topic, record));
+    *is_sent = try_send_to(*producer->producer, topic, input) ? 1 : 0;
+    return {};
   });
 }
 

@@ -234,6 +234,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(consumer_subscribe, store_, nullptr, &name.topic, 1U, nullptr, &out.consumer);
   ONCELOG_BREAK_EACH(producer_send_to, producer_, "t", &record);
   ONCELOG_BREAK_EACH(producer_send, producer_, log_, &record);
+  ONCELOG_BREAK_EACH(producer_try_send, producer_, log_, &record, &int32);
+  ONCELOG_BREAK_EACH(producer_try_send_to, producer_, "t", &record, &int32);
   ONCELOG_BREAK_EACH(producer_send_offset, producer_, "t", "t", 0, 0);
   ONCELOG_BREAK_EACH(producer_flush, producer_);
   ONCELOG_BREAK_EACH(producer_commit, producer_);

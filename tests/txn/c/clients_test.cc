@@ -190,6 +190,26 @@ TEST_F(CClients, AnArrayFromANewerHeaderIsReadWithItsOwnStride) {
   ONCELOG_EXPECT_INVALID(oncelog_offsets_commit_many(offsets_, &commit));
 }
 
+TEST_F(CApi, TrySendTakesOnlyARecordThatNeedsNoWait) {
+  open_producer();
+  const std::string large(20'000, 'x');
+  const auto try_both = [this](std::string_view value) {
+    const auto record = sized<oncelog_record>({.value = bytes_of(value)});
+    std::pair<std::int32_t, std::int32_t> is_sent(-1, -1);
+    ONCELOG_EXPECT_OK(oncelog_producer_try_send(producer_, log_, &record, &is_sent.first));
+    ONCELOG_EXPECT_OK(oncelog_producer_try_send_to(producer_, "t", &record, &is_sent.second));
+    return is_sent;
+  };
+
+  EXPECT_EQ(try_both("early"), std::pair(0, 0));
+  ONCELOG_EXPECT_OK(oncelog_producer_begin(producer_));
+  EXPECT_EQ(try_both("a"), std::pair(1, 1));
+  EXPECT_EQ(try_both(large), std::pair(0, 0));
+
+  ONCELOG_EXPECT_OK(oncelog_producer_commit(producer_));
+  EXPECT_EQ(read(), (Values{"a", "a"}));
+}
+
 TEST_F(CClients, LeaderEpochZeroDiffersFromNone) {
   open_producer();
   const std::array positions{

@@ -9,6 +9,7 @@
 #include "oncelog/transaction_recovery.h"
 
 #include "tests/txn/cost/cost_row.h"
+#include "txn/client/try_send.h"
 
 namespace oncelog::testing {
 
@@ -79,6 +80,23 @@ constexpr std::array kClientCalls{
               ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
               ASSERT_OK(producer->commit());
               EXPECT_EQ(w.store().metrics().single_frame_commits, 1U);
+            }},
+    CostRow{"TrySendUntilTheBatchIsFull",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              const auto producer =
+                  Producer::open(w.open_backend(), {.transactional_id = "p"}).value();
+              const std::string value(1000, 'v');
+              w.restart_count();
+              ASSERT_OK(producer->begin());
+              int sent = 0;
+              while (sent < 100 && try_send_to(*producer, "t", {.key = "k", .value = value}))
+                ++sent;
+              EXPECT_EQ(sent, 16);
+              EXPECT_FALSE(try_send(*producer, {"t", 0}, {.value = std::string(20'000, 'v')}));
+              ASSERT_OK(producer->abort());
             }},
     CostRow{"Subscribe",
             {2, 2, 2, 2},
