@@ -136,8 +136,8 @@ func others(f *family) slots  { return f.others }
 // requests is for a call that waits for a callback, and meanwhile needs no thread.
 func requests(f *family) slots { return f.requests }
 
-// start runs a call that starts an asynchronous C function. That takes locks and encodes records, and
-// Go adds a thread for each goroutine that is delayed in C.
+// start runs a call of a C function that does not wait, such as an asynchronous one. That takes locks
+// and encodes records, and Go adds a thread for each goroutine that is delayed in C.
 func (f *family) start(call func() *C.oncelog_error) error {
 	f.starters <- struct{}{}
 	defer f.starters.release()

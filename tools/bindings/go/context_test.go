@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -128,6 +129,52 @@ func TestASendThatTimesOutDoesNotRetainItsRecord(t *testing.T) {
 	check(producer.Send(log, record("z")))
 
 	equal(t, strings.TrimLeft(values(log, oncelog.ReadCommitted), "a"), "z")
+}
+
+// waitCounter counts the calls of Done, which every wait and every other goroutine of a call needs.
+type waitCounter struct {
+	context.Context
+	waits atomic.Int64
+}
+
+func (c *waitCounter) Done() <-chan struct{} {
+	c.waits.Add(1)
+	return c.Context.Done()
+}
+
+func TestASendThatOnlyJoinsABatchDoesNotWait(t *testing.T) {
+	store, log := open(t, t.TempDir())
+	producer := must(must(store.OpenCoordinator(nil)).OpenProducer(nil, oncelog.Settings{"transactional.id": "p"}))
+	ctx := &waitCounter{Context: t.Context()}
+	fails(t, producer.SendToContext(t.Context(), "t", record("x")), oncelog.ErrInvalidTxnState)
+	check(producer.Begin())
+
+	for range 100 {
+		check(producer.SendContext(ctx, log, record("a")))
+		check(producer.SendToContext(ctx, "t", record("b")))
+	}
+
+	equal(t, ctx.waits.Load(), 0)
+	fails(t, producer.SendContext(briefly(t, 0), log, record("x")), context.DeadlineExceeded)
+	fails(t, producer.SendToContext(briefly(t, 0), "t", record("x")), context.DeadlineExceeded)
+	check(producer.Commit())
+	equal(t, values(log, oncelog.ReadCommitted), strings.Repeat("ab", 100))
+}
+
+func TestAShortSendDoesNotOvertakeOneThatTimedOut(t *testing.T) {
+	store, log := open(t, t.TempDir())
+	settings := oncelog.Settings{"transactional.id": "p", "batch.size": "200"}
+	producer := must(must(store.OpenCoordinator(nil)).OpenProducer(nil, settings))
+	long := strings.Repeat("x", 200)
+	for i := range 50 {
+		check(producer.Begin()) // the first batch of a transaction waits for its log
+		_ = producer.SendToContext(briefly(t, 10*i), "t", record(long))
+		check(producer.SendContext(t.Context(), log, record("a")))
+		check(producer.Send(log, record(".")))
+		check(producer.Commit())
+	}
+
+	equal(t, strings.ReplaceAll(values(log, oncelog.ReadCommitted), long+"a", "a"), strings.Repeat("a.", 50))
 }
 
 func TestAnOpenThatTimesOutIsUndone(t *testing.T) {

@@ -728,6 +728,18 @@ unsafe extern "C" {
         topic: *const c_char,
         record: *const Record,
     ) -> *mut Error;
+    pub fn oncelog_producer_try_send(
+        producer: *mut Producer,
+        log: *mut Log,
+        record: *const Record,
+        is_sent: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_producer_try_send_to(
+        producer: *mut Producer,
+        topic: *const c_char,
+        record: *const Record,
+        is_sent: *mut i32,
+    ) -> *mut Error;
     pub fn oncelog_producer_send_and_wait(
         producer: *mut Producer,
         log: *mut Log,

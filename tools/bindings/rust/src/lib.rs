@@ -14,7 +14,8 @@
 //!
 //! The functions that end in `_async` work with any executor, and do not block it. Waiting for
 //! records, for an append, for an offset commit or for a coordinator's request occupies no thread.
-//! Reads, and the calls of a producer, share a few threads of the store while they do I/O.
+//! Reads, and the calls of a producer, share a few threads of the store while they do I/O. A send
+//! that only adds its record to a batch needs none.
 //!
 //! Dropping a future cancels a wait or a poll, and loses no record. Any other call that has
 //! started continues, so it may still take effect. The next call on a producer waits for it.

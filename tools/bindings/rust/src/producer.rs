@@ -3,7 +3,8 @@
 use crate::exclusive::{Exclusive, Lease};
 use crate::handle::{Handle, c_string, close_on_drop, config};
 use crate::{Consumer, Log, OffsetStore, Record, Result, Settings, Store};
-use crate::{error::check, ffi, record::OwnedRecord, store::OpenStore, workers::Work};
+use crate::{error::check, ffi, pending::Pending};
+use crate::{record::OwnedRecord, store::OpenStore, workers::Work};
 use std::{ffi::CStr, sync::Arc};
 
 #[derive(Debug)]
@@ -113,10 +114,15 @@ impl Producer {
         send(self.handle.lease(), log, record)
     }
 
-    /// The asynchronous form of [`send`](Self::send).
+    /// The asynchronous form of [`send`](Self::send). It is ready at its first poll if the record
+    /// only joins a batch, and no earlier call is still running.
     pub async fn send_async(&mut self, log: &Log, record: &Record<'_>) -> Result<()> {
+        let producer = self.handle.lease_async().await;
+        if try_send(&producer, log, record)? {
+            return Ok(());
+        }
         let (log, record) = (log.clone(), OwnedRecord::copy_of(record));
-        self.run(move |producer| send(producer, &log, &record.borrow())).await
+        self.hand_over(move || send(producer, &log, &record.borrow())).await
     }
 
     /// As [`send`](Self::send), to the partition that Kafka's Java client chooses for the key.
@@ -126,8 +132,13 @@ impl Producer {
 
     /// The asynchronous form of [`send_to`](Self::send_to).
     pub async fn send_to_async(&mut self, topic: &str, record: &Record<'_>) -> Result<()> {
-        let (topic, record) = (c_string(topic)?, OwnedRecord::copy_of(record));
-        self.run(move |producer| send_to(producer, &topic, &record.borrow())).await
+        let topic = c_string(topic)?;
+        let producer = self.handle.lease_async().await;
+        if try_send_to(&producer, &topic, record)? {
+            return Ok(());
+        }
+        let record = OwnedRecord::copy_of(record);
+        self.hand_over(move || send_to(producer, &topic, &record.borrow())).await
     }
 
     /// Sends a record, waits for its acknowledgement and returns its offset.
@@ -236,7 +247,7 @@ impl Producer {
         call: impl FnOnce(Lease<ffi::Producer>) -> T + Send + 'static,
     ) -> T {
         let producer = self.handle.lease_async().await;
-        self.coordinator.store.workers.run(Work::Write, move || call(producer)).await
+        self.hand_over(move || call(producer)).await
     }
 
     /// Others can borrow the consumer too, so its lease passes to the worker without a wait between.
@@ -247,7 +258,11 @@ impl Producer {
     ) -> Result<()> {
         let producer = self.handle.lease_async().await;
         let consumer = consumer.handle.lease_async().await;
-        self.coordinator.store.workers.run(Work::Write, move || call(producer, consumer)).await
+        self.hand_over(move || call(producer, consumer)).await
+    }
+
+    fn hand_over<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> Pending<T> {
+        self.coordinator.store.workers.run(Work::Write, job)
     }
 }
 
@@ -263,6 +278,23 @@ fn send(producer: Lease<ffi::Producer>, log: &Log, record: &Record) -> Result<()
 fn send_to(producer: Lease<ffi::Producer>, topic: &CStr, record: &Record) -> Result<()> {
     let (producer, topic) = (producer.get(), topic.as_ptr());
     record.with_raw(|raw| unsafe { check(ffi::oncelog_producer_send_to(producer, topic, raw)) })
+}
+
+/// Never blocks. Returns whether it sent the record.
+fn try_send(producer: &Lease<ffi::Producer>, log: &Log, record: &Record) -> Result<bool> {
+    let (producer, log, mut is_sent) = (producer.get(), log.handle.get(), 0);
+    record.with_raw(|raw| unsafe {
+        check(ffi::oncelog_producer_try_send(producer, log, raw, &mut is_sent))
+    })?;
+    Ok(is_sent != 0)
+}
+
+fn try_send_to(producer: &Lease<ffi::Producer>, topic: &CStr, record: &Record) -> Result<bool> {
+    let (producer, topic, mut is_sent) = (producer.get(), topic.as_ptr(), 0);
+    record.with_raw(|raw| unsafe {
+        check(ffi::oncelog_producer_try_send_to(producer, topic, raw, &mut is_sent))
+    })?;
+    Ok(is_sent != 0)
 }
 
 fn send_and_wait(producer: Lease<ffi::Producer>, log: &Log, record: &Record) -> Result<i64> {
