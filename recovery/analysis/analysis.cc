@@ -9,6 +9,7 @@
 #include "recovery/analysis/log_start.h"
 #include "recovery/analysis/offset_overflow.h"
 #include "recovery/analysis/text_file_load.h"
+#include "recovery/analysis/trusted_segments.h"
 #include "recovery/plan/file_slice.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
@@ -238,6 +239,28 @@ Result<bool> Analysis::take_covered_segments(std::size_t first) {
   return indexes_.check_aborted_at_checkpoint(i);
 }
 
+/// Returns the next segment to scan, which is `first` if none can be skipped.
+Result<std::size_t> Analysis::skip_trusted_segments(std::size_t first) {
+  if (first < trust_checked_end_ || reads_everything_ || !may_trust_segments(*plan_)) return first;
+  ONCELOG_ASSERT(mode_ == AnalysisMode::kInspect);
+  ONCELOG_TRY_ASSIGN(auto run, summarize_trusted_segments(files_, *plan_, first));
+  trust_checked_end_ = first + run.size() + 1;
+  for (; !run.empty(); run.pop_back()) {
+    const Offset end = plan_->segments[first + run.size()].open.base_offset;
+    ONCELOG_TRY_ASSIGN(const bool has_snapshot, producers_.skip_to(end));
+    if (!has_snapshot) continue;
+    indexes_.skip_segments();
+    plan_->report.trusted_end = end;
+    break;
+  }
+  for (const SidecarSegment& summary : run) {
+    SegmentPlan& segment = plan_->segments[first++];
+    segment.summary = summary;
+    segment.next_offset = end_offset_of(summary);
+  }
+  return first;
+}
+
 Status Analysis::scan() {
   using SidecarUse = ProducerRecovery::SidecarUse;
   const SidecarFindings& found = plan_->sidecar;
@@ -259,6 +282,7 @@ Status Analysis::scan() {
       i = plan_->segments_up_to(found.sidecar->active.segment.base_offset) - 1;
       ONCELOG_TRY(producers_.begin(SidecarUse::kAtStart));
     }
+    ONCELOG_TRY_ASSIGN(i, skip_trusted_segments(i));
     ONCELOG_TRY_ASSIGN(more, scan_segment(i, std::exchange(skips, false)));
   }
   return {};

@@ -2,7 +2,8 @@
 //
 // One scan feeds every batch to TailClassifier, IndexRecovery, EpochRecovery and ProducerRecovery,
 // each of which fills its part of the plan. The scan starts at the sidecar's checkpoint if the
-// sidecar covers everything below it, and otherwise at the first segment.
+// sidecar covers everything below it, and otherwise at the first segment. A reader can also have it
+// skip segments that Kafka has sealed (trusted_segments.h).
 // THREADS  one thread.
 #pragma once
 
@@ -59,6 +60,7 @@ class Analysis {
   Status find_uncached_tails();
   void find_unchanged_segments();
   Result<bool> take_covered_segments(std::size_t first);
+  Result<std::size_t> skip_trusted_segments(std::size_t first);
   Status scan();
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);
   Result<std::optional<SegmentFault>> find_changed_header(std::size_t i);
@@ -74,7 +76,8 @@ class Analysis {
   const AnalysisHooks* hooks_ = nullptr;
   bool reads_everything_ = false;
   bool defers_sealed_checks_ = false;
-  Offset unchanged_below_ = 0;  // the segments whose checks are deferred
+  Offset unchanged_below_ = 0;         // the segments whose checks are deferred
+  std::size_t trust_checked_end_ = 0;  // `skip_trusted_segments` has examined the segments below
   RecoveryPlanPtr plan_;
   TailClassifier tail_;
   IndexRecovery indexes_;

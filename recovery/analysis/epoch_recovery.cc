@@ -24,18 +24,17 @@ LeaderEpoch last_epoch_of(const SidecarSegment& segment) {
   return header.ok() ? header->leader_epoch : kNoLeaderEpoch;
 }
 
-/// Adds the entry if its epoch is above the latest one.
-void add_epoch(LeaderEpochCache& epochs, const EpochEntry& entry) {
-  const std::optional<EpochEntry> latest = epochs.latest();
-  if (!latest || entry.epoch > latest->epoch) epochs.assign(entry.epoch, entry.start_offset);
-}
-
 void drop_epochs_above(LeaderEpochCache& epochs, LeaderEpoch highest) {
   while (!epochs.entries().empty() && epochs.entries().back().epoch > highest)
     epochs.truncate_from_end(epochs.entries().back().start_offset);
 }
 
 }  // namespace
+
+void add_epoch(LeaderEpochCache& epochs, const EpochEntry& entry) {
+  const std::optional<EpochEntry> latest = epochs.latest();
+  if (!latest || entry.epoch > latest->epoch) epochs.assign(entry.epoch, entry.start_offset);
+}
 
 Status EpochRecovery::load(FileSystem& files) {
   ONCELOG_TRY_ASSIGN(const auto text, load_partition_text(files, plan_, kLeaderEpochFile));

@@ -12,6 +12,9 @@
 
 namespace oncelog {
 
+/// Adds the entry if its epoch is above the latest one.
+void add_epoch(LeaderEpochCache& epochs, const EpochEntry& entry);
+
 class EpochRecovery {
  public:
   explicit EpochRecovery(RecoveryPlan& plan) : plan_(plan) {}

@@ -171,8 +171,9 @@ Result<std::vector<std::byte>> IndexRecovery::read_derived(const std::string& na
 /// Leaves out most of the zeros of an index that Kafka has preallocated, by default with 10 MiB.
 /// Recovery uses nothing that follows them.
 Result<std::vector<std::byte>> IndexRecovery::read_index(const std::string& name) const {
-  if (mode_ == AnalysisMode::kInspect || plan_.sidecar.preallocated.empty())
-    return read_derived(name);
+  const bool checks_zeros =
+      mode_ == AnalysisMode::kInspect && !plan_.options.trusts_sealed_segments;
+  if (checks_zeros || plan_.sidecar.preallocated.empty()) return read_derived(name);
   constexpr std::size_t kWholeEntries = 2 * kTimeIndexEntryBytes;  // of both kinds
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      files_.open(plan_.path_of(name), OpenMode::kRead));
@@ -290,6 +291,11 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
   pass.from_beginning = false;
   skipped_batches_ = true;
   return pass;
+}
+
+void IndexRecovery::skip_segments() {
+  open_records_.clear();
+  skipped_batches_ = true;
 }
 
 Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed) {

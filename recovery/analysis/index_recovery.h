@@ -60,6 +60,8 @@ class IndexRecovery {
   Result<SegmentPass> begin_pass(std::size_t i);
   /// Starts a pass at the sidecar's checkpoint, which is in segment `i`.
   Result<SegmentPass> begin_pass_at_checkpoint(std::size_t i);
+  /// Call if the next pass does not continue the previous one.
+  void skip_segments();
   /// Moves the indexes into the plan and marks those that must be written.
   Status finish_pass(std::size_t i, SegmentPass& pass, bool sealed);
   /// Frees the indexes of earlier segments that are neither written nor served from memory.

@@ -14,6 +14,7 @@
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/rebuilt_transactions.h"
 #include "recovery/analysis/rewind.h"
+#include "recovery/analysis/trusted_segments.h"
 #include "storage/base/assert.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
@@ -97,6 +98,19 @@ void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& a
 void ProducerRecovery::forget() {
   replay_.forget();
   lacks_batches_ = true;
+}
+
+Result<bool> ProducerRecovery::skip_to(Offset base_offset) {
+  if (!plan_.is_state_snapshot(base_offset)) return false;
+  ONCELOG_TRY_ASSIGN(const auto saved, load_snapshot(base_offset));
+  if (!saved) return false;
+  replay_.skip_segments();
+  adopt(*saved, base_offset, false);
+  plan_.report.snapshot_used = base_offset;
+  const std::vector<Offset>& snapshots = plan_.state_snapshots;
+  next_snapshot_ = static_cast<std::size_t>(std::ranges::upper_bound(snapshots, base_offset) -
+                                            snapshots.begin());
+  return true;
 }
 
 /// The stored hashes stay true when their batches are deleted, but not when those are truncated.
@@ -317,15 +331,19 @@ Status ProducerRecovery::settle_rebuilt_transactions() {
   const bool is_settled = at_checkpoint() || (sidecar_adopted_ && !plan_.sidecar.foreign_writer);
   if (is_settled || plan_.read_only) return {};
   const RecoverOptions& options = plan_.options;
-  const RebuiltLog log{
-      .directory = plan_.directory,
-      .options = options,
-      .first_base =
-          plan_.segments_kept == 0 ? plan_.log_start : plan_.segments.front().open.base_offset,
-      .stored_start = plan_.checkpointed.log_start,
-      .end = plan_.log_end,
-      .known_open = options.known_open,
-      .is_known_ended = [&options](ProducerId) { return options.are_others_ended; }};
+  RebuiltLog log{.directory = plan_.directory,
+                 .options = options,
+                 .first_base = plan_.segments_kept == 0 ? plan_.log_start
+                                                        : plan_.segments.front().open.base_offset,
+                 .stored_start = plan_.checkpointed.log_start,
+                 .end = plan_.log_end,
+                 .known_open = options.known_open,
+                 .is_known_ended = [&options](ProducerId) { return options.are_others_ended; }};
+  if (plan_.report.trusted_end > 0) {
+    log.find_first_batches = [this](std::span<OngoingTxn> txns) {
+      return find_first_batches(files_, plan_, txns);
+    };
+  }
   return settle_transactions(files_, log, replay_);
 }
 

@@ -84,6 +84,9 @@ class ProducerRecovery {
   void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted);
   std::optional<Offset> first_unstable() const { return replay_.state().txns().first_unstable(0); }
   void forget();
+  /// Continues from the snapshot at a later segment's base offset, without the batches up to there.
+  /// False, with the state unchanged, if that snapshot is missing or corrupt.
+  Result<bool> skip_to(Offset base_offset);
   /// Sets the plan's producers and snapshots. REQUIRES: its log start and end are final.
   Status finish();
   const std::vector<std::string>& notes() const { return replay_.notes(); }

@@ -51,6 +51,11 @@ void Replay::forget() {
   state_.clear();
 }
 
+void Replay::skip_segments() {
+  forget();
+  options_.skips_segments = true;
+}
+
 /// Updates only the saved producers. Without expiry the table holds every producer ever seen, so
 /// rebuilding it for each snapshot would be quadratic.
 void Replay::merge(const ProducerList& saved) {

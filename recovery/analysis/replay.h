@@ -51,6 +51,8 @@ class Replay {
   /// Discards the replayed state. The batches so far still count for a transaction that a later
   /// snapshot shows as open, because they are still in their segments.
   void forget();
+  /// The same, before a snapshot is adopted in place of batches that are not replayed.
+  void skip_segments();
   /// The segments below this base offset are deleted, or will be once the log restarts empty.
   void set_live_base(Offset base) { live_base_ = base; }
   Offset live_base() const { return live_base_; }

@@ -61,6 +61,8 @@ struct RecoverOptions {
   std::vector<OngoingTxn> known_open = {};  ///< at the end of the files, or later
   bool are_others_ended = false;            ///< no marker will come for another transaction
   Offset complete_end = 0;                  ///< the files lack no batch below this offset
+  /// Only for `load_read_only`. See recovery/analysis/trusted_segments.h.
+  bool trusts_sealed_segments = false;
 };
 
 /// A segment file that the journal's replay has made longer.

@@ -27,6 +27,7 @@ Result<std::optional<ScannedBatch>> LogWalk::next() {
       ONCELOG_TRY_ASSIGN(open_, files_.open(file().path, OpenMode::kRead));
       ScanOptions scan;
       scan.segment_base = file().base_offset;
+      scan.begin = std::exchange(options_.begin, 0);
       scan.end = file().end;
       scan.headers_only = options_.headers_only;
       scan.chunk_bytes = options_.chunk_bytes;

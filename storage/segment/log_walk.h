@@ -29,6 +29,7 @@ class LogWalk {
     Offset from = 0;            ///< batches that end below this offset are skipped
     bool headers_only = false;  ///< as ScanOptions
     std::size_t chunk_bytes = 1 << 20;
+    std::int64_t begin = 0;  ///< where to start in the file that holds `from`; a batch boundary
   };
   /// `log` must be sorted by base offset.
   LogWalk(FileSystem& files, std::vector<LogFile> log, const Options& options);
@@ -50,7 +51,7 @@ class LogWalk {
 
   FileSystem& files_;
   const std::vector<LogFile> log_;
-  const Options options_;
+  Options options_;
   std::size_t index_ = 0;
   std::size_t next_index_ = 0;
   std::shared_ptr<File> open_;

@@ -159,13 +159,15 @@ target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support
 
 # The public API that works on files without a Store.
 oncelog_add_tests(oncelog_offline_tests unit
+  offline/follow_and_seek_test.cc
   offline/healthy_log_test.cc
   offline/inspect_test.cc
   offline/journal_view_test.cc
   offline/recorded_loss_test.cc
   offline/repair_test.cc
   offline/running_writer_test.cc
-  offline/segment_repair_test.cc)
+  offline/segment_repair_test.cc
+  offline/trusted_segments_test.cc)
 target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # The copier behind backups, restores and moves.

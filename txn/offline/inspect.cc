@@ -2,69 +2,17 @@
 #include "oncelog/inspect.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
-#include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/explain_lso.h"
-#include "recovery/inspect/partition_directory.h"
-#include "recovery/inspect/stable_read.h"
 #include "recovery/plan/sidecar_match.h"
 #include "txn/log/settings/settings_file.h"
 #include "txn/log/settings/settings_rules.h"
-#include "txn/log/state/recovery_options.h"
+#include "txn/offline/offline_load.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
 
 namespace oncelog {
-namespace {
-
-void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_watermark) {
-  ReadableLog readable{log.directory, log.log_start, log.log_end, log.sidecar_covers};
-  readable.may_lack_unsynced_tail = log.may_lack_unsynced_tail;
-  if (!log.segments.empty()) {
-    readable.last_file = log.segments.back().log_file;
-    readable.end_position = log.segments.back().summary.size;
-  }
-  for (DamageFinding& loss : find_committed_losses(files, readable, log.report, high_watermark))
-    log.report.damage.push_back(std::move(loss));
-}
-
-Result<OfflineLog> load_offline(const PartitionView& view, const PartitionDirectory& directory,
-                                const InspectOptions& options) {
-  FileSystem& files = view.files();
-  ONCELOG_TRY_ASSIGN(LoadedLog log,
-                     load_read_only(files, directory.path, view.checkpointed_state(directory),
-                                    offline_recover_options(files, directory.path)));
-  PartitionOffsets offsets;
-  std::optional<Offset> known = directory.checkpoints.high_watermark;
-  if (known)
-    add_committed_losses(files, log, std::min(*known, options.high_watermark.value_or(*known)));
-  if (const Status& journal = view.journal().corruption; !journal.ok()) {
-    log.report.damage.push_back({DamageFinding::Kind::kShort,
-                                 {},
-                                 -1,
-                                 log.log_end,
-                                 kNoOffset,
-                                 describe_journal_corruption(journal.error())});
-  }
-  if (options.high_watermark) {
-    known = options.high_watermark;
-    offsets.high_watermark_source = HighWatermarkSource::kOption;
-  } else if (known) {
-    offsets.high_watermark_source = HighWatermarkSource::kCheckpoint;
-  }
-  offsets.log_start = offsets.local_start = log.log_start;
-  offsets.log_end = log.log_end;
-  offsets.high_watermark =
-      std::clamp(known.value_or(log.log_end), log.log_start, std::max(log.log_start, log.log_end));
-  OngoingTxns txns = log.producers.txns();
-  txns.on_high_watermark(offsets.high_watermark);
-  offsets.last_stable = txns.last_stable(log.log_start, offsets.high_watermark);
-  return OfflineLog{directory, std::move(log), offsets, known, view};
-}
-
-}  // namespace
 
 Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory) {
@@ -78,25 +26,7 @@ PartitionInspector::PartitionInspector(FileSystem& files, std::shared_ptr<const 
 
 Result<PartitionInspector> PartitionInspector::open(FileSystem& files, const std::string& path,
                                                     const InspectOptions& options) {
-  std::shared_ptr<const OfflineLog> loaded;
-  const auto load = [&](const PartitionDirectory& now,
-                        const PartitionView& view) -> Result<FaultPlaces> {
-    ONCELOG_TRY_ASSIGN(OfflineLog log, load_offline(view, now, options));
-    loaded = std::make_shared<const OfflineLog>(std::move(log));
-    for (const LoadedSegment& segment : loaded->log.segments) {
-      const Status same = confirm_segment(view.files(), *loaded, segment);
-      // The view decides whether a deleted segment matters.
-      if (!same.ok() && same.error().sys_errno != ENOENT) return same.error();
-    }
-    FaultPlaces faults;
-    for (const DamageFinding& finding : loaded->log.report.damage) {
-      // A corrupt journal is reported at the log end, which moves.
-      faults.emplace(finding.file, finding.position,
-                     finding.file.empty() ? finding.last_offset : finding.first_offset);
-    }
-    return faults;
-  };
-  ONCELOG_TRY(read_until_stable(files, path, ReadGoal::kState, load));
+  ONCELOG_TRY_ASSIGN(const auto loaded, load_offline_log(files, path, options));
   return PartitionInspector(loaded->view.files(), loaded);
 }
 

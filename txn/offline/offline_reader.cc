@@ -6,31 +6,14 @@
 #include <span>
 #include <utility>
 
+#include "recovery/analysis/replay.h"
 #include "recovery/inspect/committed_loss.h"
+#include "recovery/plan/segment_seek.h"
 #include "storage/base/endian.h"
-#include "storage/segment/derived_file.h"
-#include "storage/segment/file_names.h"
 #include "txn/log/read/batch_locator.h"
 
 namespace oncelog {
 namespace {
-
-/// A scan begins with small reads, which grow with the bytes that it has passed.
-constexpr std::int64_t kScanChunkBytesMin = 8 << 10;
-constexpr std::int64_t kScanChunkBytesMax = 1 << 20;
-
-/// Null if the file is missing or invalid.
-std::unique_ptr<OffsetIndex> load_offset_index(FileSystem& files, const std::string& directory,
-                                               const LoadedSegment& segment) {
-  const Offset base = segment.summary.base_offset;
-  // The index next to a .log.swap file belongs to the segment that it replaces.
-  if (segment.log_file != file_name(FileKind::kLog, base)) return nullptr;
-  const auto bytes = read_whole_file(
-      files, directory + "/" + file_name(FileKind::kOffsetIndex, base), kSegmentBytesMax);
-  if (!bytes.ok()) return nullptr;
-  auto index = OffsetIndex::decode(*bytes, base, kSegmentBytesMax, segment.summary.size);
-  return index.ok() ? std::move(index).value() : nullptr;
-}
 
 /// The scanner notices a raised base offset only at the next batch, which a reader may not reach.
 /// `buffered` has the bytes after the batch that were already read.
@@ -76,6 +59,10 @@ Result<Offset> OfflineReader::scan(Offset from, Offset to, const VisitBatch& vis
   if (from > loaded_.log.log_end) ONCELOG_TRY(check_nothing_lost(from));
   ONCELOG_TRY(check_offset_in_log(loaded_, from));
   if (from >= to) return from;
+  if (from >= end()) {
+    ONCELOG_TRY(check_nothing_lost(from, to));
+    return from;
+  }
   ONCELOG_TRY(load_aborted(from));
   Scan scan{from, std::min(to, end())};
   bool withheld = false;
@@ -107,31 +94,6 @@ Status OfflineReader::load_aborted(Offset from) {
   return {};
 }
 
-/// The position of a batch at or before the one that holds `offset`. It comes from the offset index
-/// if that is valid, and is 0 otherwise.
-std::int64_t OfflineReader::position_before(const LoadedSegment& segment, File& file,
-                                            Offset offset) {
-  const Offset base = segment.summary.base_offset;
-  if (offset <= base) return 0;
-  const OffsetIndex* index = segment.offset_index.get();
-  if (index == nullptr) {
-    if (std::exchange(indexed_segment_, &segment) != &segment)
-      index_ = load_offset_index(files_, loaded_.directory.path, segment);
-    index = index_.get();
-  }
-  if (index == nullptr) return 0;
-  // An entry names the last offset of its batch, so the one at or below `offset` - 1 is safe.
-  const std::int64_t position = index->lookup(offset - 1).position;
-  // The index may be that of a segment which has replaced `file`.
-  SegmentScanner scanner(file, {.begin = position,
-                                .end = segment.summary.size,
-                                .segment_base = base,
-                                .headers_only = true,
-                                .chunk_bytes = kBatchHeaderBytes});
-  const auto batch = scanner.next();
-  return batch.ok() && *batch && (*batch)->header.base_offset <= offset ? position : 0;
-}
-
 /// Fails with kDamaged if durable records in [`next`, `to`) are missing. Except for kLogEnd, it
 /// ignores losses at or above a known high watermark, which no consumer has seen. `end()` cannot
 /// serve as that limit, because losing the end of the log lowers it too.
@@ -158,13 +120,12 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
   ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
   ScanOptions options;
   options.segment_base = segment.summary.base_offset;
-  options.begin = position_before(segment, *file, scan.next);
+  options.begin = find_position(files_, indexed_segment(*file, segment), {scan.next});
   options.end = segment.summary.size;
   SegmentScanner scanner(*file, options);
   while (true) {
     const Offset expected = scanner.next_offset();
-    scanner.set_chunk_bytes(
-        static_cast<std::size_t>(std::clamp(scan.bytes, kScanChunkBytesMin, kScanChunkBytesMax)));
+    scanner.set_chunk_bytes(growing_chunk_bytes(scan.bytes));
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) break;
     const BatchHeader& header = batch->header;
@@ -175,6 +136,7 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
     if (header.base_offset >= scan.end) return Stop::kScanEnd;
     // A batch that extends past the end for the isolation level is withheld as a whole.
     if (header.next_offset() > end()) return Stop::kBound;
+    ONCELOG_TRY(check_trusted_commit(*file, *batch, scan));
     scan.next = header.next_offset();
     const bool is_visible = !header.is_control() && !is_aborted(header);
     ONCELOG_TRY_ASSIGN(const bool more, visit({header, batch->bytes, is_visible}));
@@ -188,6 +150,29 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
         .at(path, invalid->position)
         .with_offset(invalid->expected_offset);
   return Stop::kSegmentEnd;
+}
+
+/// The load has skipped the segments without a transaction index. If one has lost that file, the
+/// read must not end as if it had returned only committed records.
+Status OfflineReader::check_trusted_commit(const File& file, const ScannedBatch& batch,
+                                           Scan& scan) const {
+  const BatchHeader& header = batch.header;
+  if (header.base_offset >= loaded_.log.report.trusted_end || !header.is_transactional() ||
+      header.record_count == 0 || isolation_ != Isolation::kReadCommitted)
+    return {};
+  if (!header.is_control()) {
+    if (!is_aborted(header)) scan.unconfirmed.insert(header.producer_id);
+    return {};
+  }
+  if (scan.unconfirmed.erase(header.producer_id) == 0) return {};
+  const Result<std::optional<EndTxnMarker>> marker = marker_of(batch);
+  if (!marker.ok() || !*marker || (*marker)->type != ControlType::kAbort) return {};
+  return make_error(ErrorCode::kDamaged,
+                    "the segment's .txnindex is missing or empty, so aborted records of producer " +
+                        std::to_string(header.producer_id) +
+                        " were read as committed; a repair rebuilds the file")
+      .at(file.path(), batch.position)
+      .with_offset(header.base_offset);
 }
 
 bool OfflineReader::is_aborted(const BatchHeader& header) const {
@@ -210,9 +195,14 @@ Result<std::optional<Offset>> find_offset_for_time(FileSystem& files, const Offl
     }
     ONCELOG_TRY_ASSIGN(const auto file,
                        files.open(loaded.directory.path + "/" + segment.log_file, OpenMode::kRead));
+    // A time index lacks the timestamps of a corrupt range, which may hold the record.
+    const SeekTarget target{from, loaded.log.report.damage.empty() ? timestamp : kNoTimestamp};
+    const std::int64_t begin = find_position(files, indexed_segment(*file, segment), target);
     SegmentScanner scanner(
-        *file, {.end = segment.summary.size, .segment_base = segment.summary.base_offset});
+        *file,
+        {.begin = begin, .end = segment.summary.size, .segment_base = segment.summary.base_offset});
     for (;;) {
+      scanner.set_chunk_bytes(growing_chunk_bytes(scanner.position() - begin));
       const Offset confirmed = scanner.next_offset();  // if a valid batch follows
       ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
       if (!batch) break;

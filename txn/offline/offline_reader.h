@@ -3,11 +3,10 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
+#include <unordered_set>
 
 #include "oncelog/inspect.h"
 
-#include "index/offset_index.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/log/read/record_selection.h"
 #include "txn/offline/offline_state.h"
@@ -29,6 +28,8 @@ class OfflineReader final : public BatchSource {
     Offset next = 0;
     Offset end = 0;
     std::int64_t bytes = 0;  ///< of the batches that it has passed
+    /// The producers of the transactions whose records it has returned and whose marker is to come.
+    std::unordered_set<ProducerId> unconfirmed = {};
   };
   enum class Stop : std::uint8_t {
     kSegmentEnd,
@@ -37,17 +38,15 @@ class OfflineReader final : public BatchSource {
     kVisitor,  ///< the visitor returned false
   };
   Status load_aborted(Offset from);
-  std::int64_t position_before(const LoadedSegment& segment, File& file, Offset offset);
   Result<Stop> read_segment(const LoadedSegment& segment, Scan& scan, const VisitBatch& visit);
   Status check_nothing_lost(Offset next, Offset to = kUnlimited) const;
+  Status check_trusted_commit(const File& file, const ScannedBatch& batch, Scan& scan) const;
   bool is_aborted(const BatchHeader& header) const;
 
   FileSystem& files_;
   const OfflineLog& loaded_;
   const Isolation isolation_;
-  const LoadedSegment* indexed_segment_ = nullptr;  // the last whose index file was read
-  std::unique_ptr<OffsetIndex> index_;              // of that segment; null if it is unusable
-  Offset aborted_from_ = kUnlimited;                // `aborted_` covers the batches from here on
+  Offset aborted_from_ = kUnlimited;  // `aborted_` covers the batches from here on
   /// Per producer: last offset (the marker's) to first offset. Empty unless read_committed.
   std::map<ProducerId, std::map<Offset, Offset>> aborted_;
 };

@@ -8,10 +8,12 @@
 
 #include "index/producer_snapshot.h"
 #include "index/txn_index.h"
+#include "recovery/plan/segment_seek.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/offline/producer_history.h"
 
 namespace oncelog {
 namespace {
@@ -93,6 +95,7 @@ Status replay_segment(FileSystem& files, const OfflineLog& loaded, const LoadedS
                      files.open(loaded.directory.path + "/" + segment.log_file, OpenMode::kRead));
   ScanOptions options;
   options.segment_base = segment.summary.base_offset;
+  options.begin = find_position(files, indexed_segment(*file, segment), {from});
   options.end = segment.summary.size;
   SegmentScanner scanner(*file, options);
   while (true) {
@@ -176,6 +179,7 @@ Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
 Result<LogState> offline_state(FileSystem& files, const OfflineLog& loaded) {
   LogState state = without_producers(loaded, loaded.log.log_end);
   add_producers(state, loaded.log.producers);
+  ONCELOG_TRY(add_skipped_batches(files, loaded, state.producers));
   ONCELOG_TRY_ASSIGN(state.aborted_txns, aborted_transactions(files, loaded));
   return state;
 }

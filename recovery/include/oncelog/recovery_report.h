@@ -78,6 +78,8 @@ struct RecoveryReport {
   Offset durable_floor = 0;  ///< data below this offset was known to be durable
   std::vector<RecoveryPhase> phases;
   std::vector<std::string> notes;
+  /// With `InspectOptions::trusts_sealed_segments`: the end of the last segment that was not read.
+  Offset trusted_end = 0;
 };
 
 /// Formats a human-readable report of several lines, without a final newline.

@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -20,6 +19,7 @@
 #include "tools/common/partition/remote_part.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
+#include "txn/internal/partition_follower.h"
 
 namespace oncelog::tools {
 namespace {
@@ -48,22 +48,55 @@ struct ConsumeArguments {
   }
 };
 
-/// Makes no copy, because a value can have a hundred megabytes.
-void print_record_field(const OptionalBytes& bytes, char end) {
-  if (!bytes) std::fputs("null", stdout);
-  if (bytes && !bytes->empty()) std::fwrite(bytes->data(), 1, bytes->size(), stdout);
-  std::fputc(end, stdout);
-}
+/// Collects lines, and passes them to stdout in large pieces.
+class RecordPrinter {
+ public:
+  explicit RecordPrinter(const ConsumeArguments& options) : options_(options) {}
 
-void print_record(const RecordView& record, const ConsumeArguments& options) {
-  if (options.json) {
-    const std::string line = to_text(record_to_json(record));
-    return print_record_field(std::as_bytes(std::span(line)), '\n');
+  void print(const RecordView& record) {
+    if (options_.json) {
+      append_record_json(lines_, record);
+      lines_ += '\n';
+    } else {
+      if (options_.offsets) lines_.append(std::to_string(record.offset)) += '\t';
+      if (options_.keys) add_field(record.key, '\t');
+      add_field(record.value, '\n');
+    }
+    if (lines_.size() >= kPieceBytes) flush();
   }
-  if (options.offsets) std::fputs((std::to_string(record.offset) + '\t').c_str(), stdout);
-  if (options.keys) print_record_field(record.key, '\t');
-  print_record_field(record.value, '\n');
-}
+  void flush() {
+    write(lines_);
+    lines_.clear();
+  }
+  bool has_failed() const { return has_failed_; }
+
+ private:
+  static constexpr std::size_t kPieceBytes = 64 << 10;
+
+  void write(std::string_view bytes) {
+    if (has_failed_ || bytes.empty()) return;
+    std::fwrite(bytes.data(), 1, bytes.size(), stdout);
+    has_failed_ = std::fflush(stdout) != 0 || std::ferror(stdout) != 0;
+  }
+
+  /// Does not copy a large field, because a value can have a hundred megabytes.
+  void add_field(const OptionalBytes& bytes, char end) {
+    const std::string_view field =
+        bytes ? std::string_view(reinterpret_cast<const char*>(bytes->data()), bytes->size())
+              : std::string_view("null");
+    if (field.size() < kPieceBytes) {
+      lines_ += field;
+    } else {
+      flush();
+      write(field);
+    }
+    lines_ += end;
+  }
+
+  const ConsumeArguments& options_;
+  std::string lines_;
+  bool has_failed_ = false;
+};
 
 Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments& options) {
   if (options.last) return reader.offset_of_last(*options.last, options.isolation());
@@ -91,20 +124,21 @@ struct ConsumePosition {
 
 /// Prints what there is from `progress.next` on. True when --max is reached, or nobody reads on.
 Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments& options,
-                       ConsumePosition& progress, Progress& meter) {
+                       ConsumePosition& progress, RecordPrinter& printer, Progress& meter) {
   const auto wanted = [&] {
     const bool more = !options.count_max || progress.records < *options.count_max;
-    return more && std::ferror(stdout) == 0;
+    return more && !printer.has_failed();
   };
   if (!wanted()) return true;
   const auto next =
       reader.read({progress.next, options.isolation()}, [&](const RecordView& record) {
-        print_record(record, options);
+        printer.print(record);
         if (record.value) meter.advance(std::ssize(*record.value));
         ++progress.records;
         progress.next = record.offset + 1;
         return wanted();
       });
+  printer.flush();
   if (!next.ok()) return next.error();
   progress.next = *next;
   return !wanted();
@@ -170,11 +204,15 @@ void print_consume_summary(FileSystem& files, const PartitionInspector& reader,
 int consume(FileSystem& files, const ConsumeArguments& options) {
   Progress meter("consuming", 0, Progress::Output::kStream);
   ConsumePosition progress;
+  RecordPrinter printer(options);
   StallNotice stall;
+  PartitionFollower follower(
+      files, options.directory,
+      {.high_watermark = options.high_watermark, .trusts_sealed_segments = true});
   for (int reopened = 0;;) {
     std::optional<Progress> loading;
     if (progress.next == kNoOffset) loading.emplace(text("loading {}", options.directory));
-    auto reader = PartitionInspector::open(files, options.directory, {options.high_watermark});
+    const auto reader = follower.poll();
     if (!reader.ok()) return fail(reader.error());
     if (progress.next == kNoOffset) {
       const auto start = start_of(*reader, options);
@@ -184,13 +222,13 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (*start <= reader->offsets().log_start) RemotePart::read(files, *reader).warn();
     }
     loading.reset();
-    const auto done = print_new(*reader, options, progress, meter);
-    std::fflush(stdout);
+    const auto done = print_new(*reader, options, progress, printer, meter);
     if (!done.ok()) {
       const bool deleted = done.error().code == ErrorCode::kNotFound;
       if (!deleted || ++reopened > kReopensMax) return fail(done.error());
       // Its writer deleted a segment meanwhile: on with what is there now.
       if (progress.records == 0) progress.next = kNoOffset;
+      follower.reset();
       continue;
     }
     if (stdout_reader_is_gone()) return kExitFine;

@@ -255,7 +255,7 @@ class LsoReport {
       : io_(io),
         options_(options),
         data_dirs_(std::move(data_dirs)),
-        coordinator_(*io.files, data_dirs_) {}
+        coordinator_(*io.files, data_dirs_, {.trusts_sealed_segments = true}) {}
 
   int add(const PartitionListing& listing) {
     partitions_ += listing.partitions.size();
@@ -280,7 +280,9 @@ class LsoReport {
  private:
   int explain(const std::string& path, bool only_if_held) {
     std::optional<Progress> progress(std::in_place, text("loading {}", path));
-    const auto loaded = PartitionInspector::open(*io_.files, path, {options_.high_watermark});
+    const auto loaded = PartitionInspector::open(
+        *io_.files, path,
+        {.high_watermark = options_.high_watermark, .trusts_sealed_segments = true});
     if (!loaded.ok()) return fail(loaded.error());
     const auto lso = loaded->explain_lso();
     if (!lso.ok()) return fail(lso.error());

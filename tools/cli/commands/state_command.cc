@@ -88,7 +88,8 @@ void print_json(const PartitionInspector& loaded, const LogState& state, const J
 
 int print_state_of(FileSystem& files, const std::string& path, const StateArguments& options) {
   std::optional<Progress> progress(std::in_place, text("loading {}", path));
-  const auto loaded = PartitionInspector::open(files, path, {options.high_watermark});
+  const auto loaded = PartitionInspector::open(
+      files, path, {.high_watermark = options.high_watermark, .trusts_sealed_segments = true});
   if (!loaded.ok()) return fail(loaded.error());
   const RemotePart remote = RemotePart::read(files, *loaded);
   remote.warn();

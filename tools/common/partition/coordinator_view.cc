@@ -67,7 +67,7 @@ std::vector<TxnDiagnosis> CoordinatorView::diagnose(const PartitionDirectory& pa
     out = look_up(*partition.name, lso);
   }
   if (!any_hanging()) return out;
-  const auto now = PartitionInspector::open(files_, partition.path);
+  const auto now = PartitionInspector::open(files_, partition.path, options_);
   const auto still_open = now.ok() ? now->open_transactions() : std::vector<OpenTxnInfo>();
   for (std::size_t i = 0; i < out.size(); ++i) {
     const bool ended =

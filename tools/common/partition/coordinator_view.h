@@ -20,9 +20,10 @@ struct TxnDiagnosis {
 /// Reads __transaction_state when it is first needed, and prints read errors to stderr.
 class CoordinatorView {
  public:
-  /// `data_dirs` are those of one broker.
-  CoordinatorView(FileSystem& files, std::vector<std::string> data_dirs)
-      : files_(files), data_dirs_(std::move(data_dirs)) {}
+  /// `data_dirs` are those of one broker. `options` apply if a partition must be loaded again.
+  CoordinatorView(FileSystem& files, std::vector<std::string> data_dirs,
+                  const InspectOptions& options = {})
+      : files_(files), data_dirs_(std::move(data_dirs)), options_(options) {}
 
   /// One element for each of `lso.open`.
   std::vector<TxnDiagnosis> diagnose(const PartitionDirectory& partition,
@@ -36,6 +37,7 @@ class CoordinatorView {
 
   FileSystem& files_;
   std::vector<std::string> data_dirs_;
+  InspectOptions options_;
   std::optional<TransactionLogContents> log_;
   int exit_code_ = 0;
 };

@@ -33,6 +33,11 @@ struct OfflineLog;
 struct InspectOptions {
   /// Overrides the checkpointed high watermark. Without either, the log end offset is used.
   std::optional<Offset> high_watermark = {};
+  /// Loads a partition that Kafka wrote from its producer snapshots and indexes, as Kafka does.
+  /// Below the recovery point, only segments with aborted transactions are then scanned. Corruption
+  /// in the others is found only by a read that reaches it, and `state` omits the producers that
+  /// Kafka has expired. Do not set it to copy, change or verify data.
+  bool trusts_sealed_segments = false;
 };
 
 enum class HighWatermarkSource : std::uint8_t { kOption, kCheckpoint, kLogEnd };
@@ -122,6 +127,7 @@ class PartitionInspector {
   Result<Offset> offset_of_last(std::int64_t count, Isolation isolation) const;
 
  private:
+  friend class PartitionFollower;
   PartitionInspector(FileSystem& files, std::shared_ptr<const OfflineLog> loaded);
 
   FileSystem* files_;

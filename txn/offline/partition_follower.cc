@@ -1,0 +1,80 @@
+// Checks that a loaded log has only grown, and continues its load.
+#include "txn/internal/partition_follower.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "recovery/analysis/analyse_names.h"
+#include "recovery/analysis/appended_batches.h"
+#include "recovery/analysis/log_start.h"
+#include "recovery/inspect/partition_directory.h"
+#include "recovery/plan/decoded_files.h"
+#include "storage/segment/file_names.h"
+#include "txn/offline/offline_load.h"
+
+namespace oncelog {
+
+Result<PartitionInspector> PartitionFollower::poll() {
+  // An error has left the log half updated. If it lasts, the new load reports it.
+  const Result<bool> is_current =
+      loaded_.use_count() == 1 ? load_appends(*loaded_) : Result<bool>(false);
+  if (!is_current.ok() || !*is_current) {
+    loaded_.reset();
+    sidecar_ = stat_sidecar();
+    ONCELOG_TRY_ASSIGN(loaded_, load_offline_log(files_, path_, options_));
+  }
+  return PartitionInspector(loaded_->view.files(), loaded_);
+}
+
+FileStat PartitionFollower::stat_sidecar() const {
+  const Result<FileStat> stat = files_.stat(path_ + '/' + std::string(kSidecarFile));
+  return stat.ok() ? *stat : FileStat{};
+}
+
+/// As `find_partition`, which would read the sidecar with all its index entries each time. False
+/// unless the high watermark and the recovery point are all that has changed, and have not fallen.
+Result<bool> PartitionFollower::update_directory(PartitionDirectory& directory) {
+  if (is_data_dir_in_use(files_, directory.data_dir) != directory.in_use) return false;
+  if (!directory.name || is_broker_directory(to_string(*directory.name))) return true;
+  std::vector<std::string> notes;
+  const CheckpointedState now =
+      read_checkpointed_state(files_, directory.data_dir, *directory.name, notes);
+  PartitionCheckpoints& known = directory.checkpoints;
+  if (notes != directory.notes || now.clean != known.clean_shutdown ||
+      now.log_start > known.log_start || now.high_watermark < known.high_watermark ||
+      now.recovery_point < known.recovery_point)
+    return false;
+  known.high_watermark = now.high_watermark;
+  known.recovery_point = now.recovery_point;
+  if (const FileStat sidecar = stat_sidecar(); !is_same_version(sidecar, sidecar_)) {
+    sidecar_ = sidecar;
+    ONCELOG_TRY_ASSIGN(const auto start, read_log_start(files_, directory.path, now));
+    if (start != known.log_start) return false;
+  }
+  ONCELOG_TRY_ASSIGN(directory.has_journal, is_next_to_journal(files_, directory.path));
+  return true;
+}
+
+Result<bool> PartitionFollower::load_appends(OfflineLog& loaded) {
+  PartitionDirectory& directory = loaded.directory;
+  if (!loaded.log.report.damage.empty()) return false;
+  ONCELOG_TRY_ASSIGN(const bool is_same_log, update_directory(directory));
+  if (!is_same_log) return false;
+  ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory));
+  const PartitionView& view = loaded.view;
+  ONCELOG_TRY_ASSIGN(const DirectoryPlan names, classify_directory(view.files(), directory.path));
+  if (!std::ranges::equal(names.segments, loaded.log.segments, {}, &SegmentFiles::log,
+                          &LoadedSegment::log_file))
+    return false;
+  ONCELOG_TRY(confirm_segments(loaded));
+  ONCELOG_TRY_ASSIGN(
+      const bool is_loaded,
+      load_appended_batches(view.files(), view.checkpointed_state(directory), loaded.log));
+  if (!is_loaded) return false;
+  ONCELOG_TRY(confirm_segment(view.files(), loaded, loaded.log.segments.back()));
+  apply_checkpoints(loaded, options_);
+  if (!loaded.log.report.damage.empty()) return false;
+  return view.has_only_grown(directory, 1);
+}
+
+}  // namespace oncelog
