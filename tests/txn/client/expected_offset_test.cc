@@ -194,9 +194,13 @@ TEST_P(ExpectedOffset, ReportsAWaitingConflictBeforeTheCloseReturns) {
 using PlainBytes = ExpectedOffset;
 
 TEST_P(PlainBytes, KeepTheirErrorCodeAndNameTheRightCall) {
-  for (const auto& [text, code] : {std::pair(std::string("hello"), ErrorCode::kInvalidRecord),
-                                   std::pair(std::string(200, 'x'), ErrorCode::kCorruptBatch),
-                                   std::pair(std::string(200, '\2'), ErrorCode::kInvalidRecord)}) {
+  for (const auto& [text, code] :
+       {std::pair(std::string("hello"), ErrorCode::kInvalidRecord),
+        std::pair(std::string(200, 'x'), ErrorCode::kCorruptBatch),
+        std::pair(std::string(8, '\0'), ErrorCode::kInvalidRecord),
+        std::pair(std::string(200, '\0'), ErrorCode::kCorruptBatch),
+        std::pair(std::string(8, '\0') + std::string(200, 'x'), ErrorCode::kCorruptBatch),
+        std::pair(std::string(200, '\2'), ErrorCode::kInvalidRecord)}) {
     const auto refused = a_->append(Buffer::copy_of(std::as_bytes(std::span(text))));
 
     EXPECT_ERROR(code, refused);

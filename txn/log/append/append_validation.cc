@@ -1,7 +1,6 @@
 // Adjusts a log's validation rules to one append, and applies them.
 #include "txn/log/append/append_validation.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <span>
 
@@ -9,6 +8,7 @@
 
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
+#include "storage/format/legacy_batch.h"
 #include "txn/records/internal_records.h"
 
 namespace oncelog {
@@ -34,18 +34,20 @@ Status validate_or_defer(AppendOp& op, const ValidationRules& rules) {
   return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
 }
 
-/// A client's batch has base offset 0, a known magic, and a length that fits. One fault does not
-/// change the first and another of them.
+/// A client's batch has base offset 0, magic 2, and a length that fits. One fault changes only one
+/// of them. A message of an older magic may have any offset.
 bool has_plain_bytes(const AppendOp& op) {
   using batch_field::kBaseOffset;
   using batch_field::kMagic;
   const std::span<const std::byte> bytes = op.bytes.bytes();
-  if (bytes.size() >= kMagic.end() && bytes[kMagic.offset] <= std::byte{2} &&
-      load_be<std::uint32_t>(bytes, batch_field::kBatchLength.offset) < bytes.size())
-    return false;
-  return op.options.origin == AppendOrigin::kClient &&
-         std::ranges::any_of(bytes.first(std::min<std::size_t>(bytes.size(), kBaseOffset.end())),
-                             [](std::byte one) { return one != std::byte{0}; });
+  if (op.options.origin != AppendOrigin::kClient || bytes.empty()) return false;
+  if (bytes.size() < kMagic.end()) return true;
+  const auto length = load_be<std::int32_t>(bytes, batch_field::kBatchLength.offset);
+  const bool fits = length >= kLegacySizeMinV0 &&
+                    static_cast<std::size_t>(length) <= bytes.size() - kBatchLogOverheadBytes;
+  const bool has_offset_zero = load_be<Offset>(bytes, kBaseOffset.offset) == 0;
+  if (fits) return !has_offset_zero && bytes[kMagic.offset] > std::byte{2};
+  return !has_offset_zero || bytes[kMagic.offset] != std::byte{2};
 }
 
 Error plain_bytes_error(Error error) {
