@@ -1,4 +1,4 @@
-// The only function of isa-l that oncelog calls.
+// Replaces the CRC-32C of isa-l.
 #include <cstddef>
 
 #include <isa-l/crc.h>

@@ -157,8 +157,8 @@ struct VisibleRecord {
 };
 
 /// Decodes a page for an application. Omits control records, records below `from` and, with
-/// kReadCommitted, aborted records. The result borrows the page and `storage`, which is replaced.
-/// To read committed records, fetch with kReadCommitted as well.
+/// kReadCommitted, aborted records. The result borrows the page and `storage`, which is replaced
+/// and holds only decompressed bytes. To read committed records, fetch with kReadCommitted as well.
 ///
 /// Errors:
 /// - kInvalidArgument: `isolation` is kReadCommitted, the page was fetched at another level, and it
