@@ -45,4 +45,8 @@ std::int32_t Partitioner::choose(std::string_view topic, std::int32_t count,
   return reduce(turn.number);
 }
 
+void Partitioner::take_back(std::string_view topic, std::int32_t count, const RecordInput& record) {
+  if (count > 1 && !record.key) turns_.find(topic)->second.bytes -= encoded_bytes_max(record);
+}
+
 }  // namespace oncelog

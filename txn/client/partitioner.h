@@ -24,6 +24,8 @@ class Partitioner {
   /// all use the same one. REQUIRES: `count` > 0.
   std::int32_t choose(std::string_view topic, std::int32_t count, const RecordInput& record,
                       const ProducerIdentity& producer);
+  /// Undoes the last `choose`, which had these arguments, because its record was not sent.
+  void take_back(std::string_view topic, std::int32_t count, const RecordInput& record);
 
  private:
   struct Turn {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "txn/client/producer_core.h"
+#include "txn/client/try_send.h"
 
 namespace oncelog {
 
@@ -40,11 +41,11 @@ Producer::~Producer() {
 
 Status Producer::send(const TopicPartition& partition, const RecordInput& record,
                       std::function<void(Result<Offset>)> done) {
-  return core_->send(partition, record, std::move(done));
+  return core_->records().send(partition, record, std::move(done));
 }
 Status Producer::send_to(std::string_view topic, const RecordInput& record,
                          std::function<void(Result<Offset>)> done) {
-  return core_->send_to(topic, record, std::move(done));
+  return core_->records().send_to(topic, record, std::move(done));
 }
 Status Producer::flush() {
   return core_->flush();
@@ -72,6 +73,13 @@ Status Producer::complete(const PreparedToken& token) {
 }
 ProducerIdentity Producer::identity() const {
   return core_->identity();
+}
+
+bool try_send(Producer& producer, const TopicPartition& partition, const RecordInput& record) {
+  return ProducerCore::of(producer).records().try_send(partition, record);
+}
+bool try_send_to(Producer& producer, std::string_view topic, const RecordInput& record) {
+  return ProducerCore::of(producer).records().try_send_to(topic, record);
 }
 
 }  // namespace oncelog

@@ -1,17 +1,10 @@
-// The implementation of `Producer`: the order of its calls, and the states of a transaction.
+// The implementation of `Producer`: the steps that begin and end a transaction.
 //
 // INVARIANTS
-//   Only first attempts overlap. A partition's batches are retried one at a time and in order, so a
-//   retry is the last batch that the log can have, which it recognizes after any crash.
-//   No batch is in flight while `ProducerOptions::reopen` can run.
-//   Callbacks run only while no batch is in flight, so they may call the producer.
-//   A batch that was reported as failed may still be stored. The partition's next batch therefore
-//   has another producer id, or belongs to another transaction.
 //   A commit is decided only when all batches, offsets and the list of partitions are durable, or
 //   precede the decision in its journal.
 #pragma once
 
-#include <exception>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,15 +12,13 @@
 
 #include "oncelog/producer.h"
 
-#include "txn/client/batch_sender.h"
-#include "txn/client/partitioner.h"
+#include "txn/client/client_transaction.h"
+#include "txn/client/outgoing_records.h"
 #include "txn/client/producer_session.h"
-#include "txn/client/record_accumulator.h"
 #include "txn/client/sent_input.h"
 #include "txn/client/table_claim.h"
 #include "txn/client/transaction_input.h"
 #include "txn/client/transaction_writes.h"
-#include "txn/client/unsent_records.h"
 
 namespace oncelog {
 
@@ -39,8 +30,7 @@ class ProducerCore {
   ~ProducerCore() = default;
 
   Status init();
-  Status send(const TopicPartition& name, const RecordInput& record, DeliveryCallback done);
-  Status send_to(std::string_view topic, const RecordInput& record, DeliveryCallback done);
+  OutgoingRecords& records() { return records_; }
   Status flush();
   Status begin();
   Status begin_with(Consumer& consumer);
@@ -53,39 +43,20 @@ class ProducerCore {
   void abandon();
   const ProducerIdentity& identity() const { return session_.identity(); }
 
-  // For tables.
+  // For tables and the C API.
   static ProducerCore& of(Producer& producer) { return *producer.core_; }
   const ProducerSession& session() const { return session_; }
-  bool in_transaction() const { return in_transaction_; }
-  Status check_can_open_table() const;
-  /// Fails if the transaction has failed, or may have ended without this producer's knowledge.
-  Status check_outcome_known() const;
+  const ClientTransaction& transaction() const { return transaction_; }
   void add_table(std::shared_ptr<TableClaim> table) { tables_.push_back(std::move(table)); }
 
  private:
-  using Partition = RecordAccumulator::Partition;
-
   StoreCore& store() const { return session_.store(); }
   CoordinatorCore& coordinator() const { return session_.coordinator(); }
 
-  Result<ProducerIdentity> new_identity();
   Status take_over();
-  Status check_transaction() const;
-  Result<Partition*> partition_of(const TopicPartition& name);
-  Result<Partition*> make_room(const TopicPartition& name, const RecordInput& record);
-  Status send_added(Partition& partition);
-  void count_unsent();
-  Status take_error();
-  Status send_batches(const std::vector<Partition*>& partitions);
-  Status send_due(Partition& last);
-  void send_full(Partition& partition);
-  void deliver(std::vector<PendingBatch> batches);
   Status send_all_records();
-  Status check_can_begin() const;
   Status write_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   Status write_input_positions();
-  std::vector<PendingBatch> discard_batches(const Error& why);
-  Status sync();
   bool is_small_and_unsent() const;
   bool commit_in_one_message(std::vector<PendingBatch>& batches);
   void continue_after(const SmallTransaction& transaction, std::vector<PendingBatch>& batches,
@@ -98,24 +69,14 @@ class ProducerCore {
 
   const CommitWatchers::Writer writer_ = CommitWatchers::new_writer();
   ProducerSession session_;
-  Partitioner partitioner_{session_.options().batch_bytes};
-  RecordAccumulator accumulator_{session_.options()};
   TransactionWrites writes_{session_};
-  BatchSender sender_{session_, writes_};
-  UnsentRecords unsent_{session_};
+  ClientTransaction transaction_;
+  OutgoingRecords records_{session_, writes_, transaction_};
   std::shared_ptr<TransactionInput> input_;  // after `begin_with`
   SentInputs sent_inputs_{writer_};          // after `send_offsets`
   bool has_input_positions_ = false;         // they are written to the transaction
-  bool is_reporting_ = false;                // `deliver` is running callbacks
-  bool in_transaction_ = false;
-  bool may_be_decided_ = false;      // a commit without a sync was attempted
-  bool is_commit_in_doubt_ = false;  // the coordinator was asked to commit, and did not refuse
-  bool is_abort_in_doubt_ = false;
-  std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token
   std::vector<std::shared_ptr<TableClaim>> tables_;
   PreparedToken committed_;
-  Status failure_;     // fails the transaction until `abort`
-  Status send_error_;  // without transactions: the first failure that no call has returned yet
 };
 
 }  // namespace oncelog

@@ -1,4 +1,4 @@
-// The producer's retries.
+// The producer's identity and retries.
 #include "txn/client/producer_session.h"
 
 #include <array>
@@ -44,6 +44,29 @@ bool ProducerSession::may_retry(const Error& error) const {
     return std::ranges::find(codes, error.code) != codes.end();
   };
   return is_one_of(kTransientErrors) || (options_.reopen && is_one_of(kReopenErrors));
+}
+
+Result<ProducerIdentity> ProducerSession::new_identity(const std::function<Status()>& on_assigned) {
+  InitProducer request;
+  request.timeout_ms = options_.transaction_timeout_ms;
+  if (is_transactional()) request.transactional_id = options_.transactional_id;
+  ProducerIdentity assigned;
+  const auto attempt = [&]() -> Status {
+    const auto start = [&](const auto& done) {
+      const auto on_identity = [this, &on_assigned, done](const Result<ProducerIdentity>& next) {
+        if (next.ok()) take_lease();
+        const Status taken = next.ok() && on_assigned ? on_assigned() : Status();
+        done(taken.ok() ? next : taken.error());
+      };
+      coordinator().init_producer(
+          request, on_identity,
+          {sync_mode() == AppendSync::kDeferred, options_.two_phase, options_.keep_prepared, true});
+    };
+    ONCELOG_TRY_ASSIGN(assigned, wait_for<ProducerIdentity>(store().shard(), start));
+    return {};
+  };
+  ONCELOG_TRY(with_retries([&] { return retry_with_closed_logs(attempt(), attempt); }));
+  return assigned;
 }
 
 void ProducerSession::take_lease() {

@@ -53,6 +53,9 @@ class ProducerSession {
   /// Starts at 1, and grows whenever `ProducerOptions::reopen` returns a backend.
   std::uint64_t generation() const { return generation_; }
 
+  /// Asks the coordinator for a producer id and epoch, with retries. The optional `on_assigned`
+  /// runs on the control shard's driver as soon as they are assigned, and can fail the attempt.
+  Result<ProducerIdentity> new_identity(const std::function<Status()>& on_assigned = nullptr);
   /// Keeps the transactional id from expiring. The control shard's driver only.
   void take_lease();
   /// For the destructor, when the variables of `ProducerOptions::reopen` may be gone.

@@ -39,6 +39,12 @@ bool RecordAccumulator::is_full(const Partition& partition) const {
   return partition.open_batch && partition.open_batch->size_bytes() >= options_.batch_bytes;
 }
 
+bool RecordAccumulator::may_fill(const Partition& partition, const RecordInput& record) const {
+  const std::size_t bytes =
+      partition.open_batch ? partition.open_batch->size_bytes() : kBatchHeaderBytes;
+  return bytes + encoded_bytes_max(record) >= options_.batch_bytes;
+}
+
 void RecordAccumulator::add(Partition& partition, const RecordInput& record, DeliveryCallback done,
                             Clock& clock) {
   const bool was_full = is_full(partition);

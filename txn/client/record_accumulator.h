@@ -37,6 +37,8 @@ class RecordAccumulator {
   Partition& partition_of(const TopicPartition& name, const ProducerIdentity& identity);
   bool has_room(const Partition& partition, const RecordInput& record) const;
   bool is_full(const Partition& partition) const;
+  /// False if the batch certainly has room left after `add`.
+  bool may_fill(const Partition& partition, const RecordInput& record) const;
   void add(Partition& partition, const RecordInput& record, DeliveryCallback done, Clock& clock);
 
   /// The partitions with an open batch, oldest first.

@@ -48,11 +48,12 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
     if (TableEntry::record_bytes(key, value) > std::numeric_limits<std::int32_t>::max())
       return make_error(ErrorCode::kMessageTooLarge, "the entry exceeds any max.message.bytes");
     TableEntry next(key, value);  // the arguments may point into an entry
-    if (producer_.in_transaction()) claim_->on_change();
+    if (producer_.transaction().is_open) claim_->on_change();
     // The send can run callbacks of other records, which may read the table.
     Status sent;
     modify([&] {
-      sent = producer_.send(log_->name(), {.key = next.key(), .value = next.value()}, nullptr);
+      sent = producer_.records().send(log_->name(), {.key = next.key(), .value = next.value()},
+                                      nullptr);
       if (!sent.ok()) return;
       ++version_;
       unchecked_bytes_ += TableEntry::record_bytes(next.key(), next.value());
@@ -119,7 +120,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
   Status check() const {
     ONCELOG_TRY(claim_->check());
     if (!log_->is_closed() && claim_->belongs_to(producer_.session()))
-      return producer_.check_outcome_known();
+      return producer_.transaction().check_outcome_known();
     claim_->revoke();
     Status revoked = claim_->check();
     ONCELOG_ASSERT(!revoked.ok());  // or the caller would use `producer_`
@@ -181,7 +182,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
 Result<std::unique_ptr<Table>> Table::open(Producer& producer, const std::string& topic) {
   ProducerCore& owner = ProducerCore::of(producer);
   ONCELOG_TRY(check_not_in_callback());
-  ONCELOG_TRY(owner.check_can_open_table());
+  ONCELOG_TRY(owner.transaction().check_can_open_table(owner.session()));
   ONCELOG_TRY_ASSIGN(auto log, open_changelog(*owner.session().backend().store, topic));
   auto core = std::make_shared<TableCore>(owner, std::move(log));
   ONCELOG_TRY(core->open());

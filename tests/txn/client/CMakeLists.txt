@@ -35,7 +35,8 @@ oncelog_add_tests(oncelog_clients_tests unit
   table_loss_test.cc
   table_test.cc
   topics_test.cc
-  transaction_input_test.cc)
+  transaction_input_test.cc
+  try_send_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
 oncelog_add_journal_runs(oncelog_clients_tests unit)
 
