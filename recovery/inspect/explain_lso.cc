@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "recovery/analysis/replay.h"
+#include "recovery/plan/segment_seek.h"
 #include "storage/base/assert.h"
 #include "storage/segment/log_walk.h"
 
@@ -118,7 +119,7 @@ Status Explainer::scan_unstable_range() {
   options.from = out_.last_stable;
   if (!out_.open.empty()) options.from = std::min(options.from, out_.open.front().first_offset);
   options.headers_only = true;
-  LogWalk walk(files_, files_of(log_), options);
+  ONCELOG_TRY_ASSIGN(LogWalk walk, start_walk(files_, log_, options));
   for (;;) {
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, walk.next());
     if (batch) {

@@ -115,16 +115,23 @@ std::int64_t end_of_journal_read(std::int64_t begin, std::span<const IndexedEntr
 
 Result<std::vector<IndexedEntry>> select_needed_entries(FileSystem& files,
                                                         const std::string& directory,
-                                                        const std::vector<IndexedEntry>& entries) {
+                                                        const std::vector<IndexedEntry>& entries,
+                                                        StoredPlace& stored) {
   StoredEntryCheck check(files, directory);
+  const bool has_void = std::ranges::any_of(entries, &IndexedEntry::is_void);
+  const StoredPlace known = has_void ? std::nullopt : stored;
   std::vector<IndexedEntry> needed;
   std::optional<Offset> incomplete;  // the segment that lacked an entry
   const auto last = std::find_if(entries.rbegin(), entries.rend(),
                                  [](const IndexedEntry& entry) { return !entry.is_void; });
   for (const IndexedEntry& entry : entries) {
+    if (entry.is_void) stored.reset();
     if (!entry.is_void && incomplete != entry.segment_base) {
-      ONCELOG_TRY_ASSIGN(const bool is_stored, check.is_stored(entry));
+      const StoredPlace place = std::pair(entry.segment_base, entry.segment_position);
+      ONCELOG_TRY_ASSIGN(const bool is_stored,
+                         place <= known ? Result<bool>(true) : check.is_stored(entry));
       if (!is_stored) incomplete = entry.segment_base;
+      if (!incomplete) stored = place;
       if (is_stored && !needed.empty() && &entry != &*last) continue;
     }
     needed.push_back(entry);

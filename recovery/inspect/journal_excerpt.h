@@ -15,10 +15,12 @@ namespace oncelog {
 
 /// The entries whose replay into the partition at `directory` has the effect of replaying all: in
 /// each segment those from the first that it lacks, every void entry, and the first and the last
-/// entry, which identify the log and give its durable end.
+/// entry, which identify the log and give its durable end. Advances `stored`, and does not compare
+/// the entries up to there.
 Result<std::vector<IndexedEntry>> select_needed_entries(FileSystem& files,
                                                         const std::string& directory,
-                                                        const std::vector<IndexedEntry>& entries);
+                                                        const std::vector<IndexedEntry>& entries,
+                                                        StoredPlace& stored);
 
 /// Whether the segment lacks any of its entries.
 Result<bool> lacks_entries(FileSystem& files, const std::string& directory, Offset segment_base,

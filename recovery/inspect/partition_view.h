@@ -42,15 +42,18 @@ std::string describe_journal_corruption(const Error& corruption);
 /// Each retry resets `watch`. Errors: I/O errors; kBusy if every attempt was interrupted.
 Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
                                         const PartitionDirectory& partition,
-                                        PatchedFileSystem& view, SegmentWatch* watch = nullptr);
+                                        PatchedFileSystem& view, SegmentWatch* watch = nullptr,
+                                        StoredPlace* stored = nullptr);
 
 /// LIFETIME  the file system must outlive it. Copies share the patches.
 class PartitionView {
  public:
   /// The files as they are.
   explicit PartitionView(FileSystem& files) : files_(&files) {}
-  /// Its segments are read through a SegmentWatch. Errors: those of `patch_partition`.
-  static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition);
+  /// Its segments are read through a SegmentWatch. Successive views of a log that only grows can
+  /// share `stored`; see `select_needed_entries`. Errors: those of `patch_partition`.
+  static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition,
+                                    StoredPlace* stored = nullptr);
   /// For reading only one segment. Does less work if that segment is sealed and complete.
   static Result<PartitionView> open_for_segment(FileSystem& files,
                                                 const PartitionDirectory& partition, Offset base);
@@ -67,7 +70,7 @@ class PartitionView {
  private:
   PartitionView(FileSystem& files, const std::string& directory);
   static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition,
-                                    JournalIndex& index);
+                                    JournalIndex& index, StoredPlace* stored = nullptr);
 
   std::shared_ptr<SegmentWatch> watch_;
   FileSystem* files_;

@@ -155,11 +155,31 @@ void JournalReader::read_ahead() {
   has_read_ahead_ = load(chunks_.at(1), *continuation_, chunk_bytes_, &chunks_.front()).ok();
 }
 
+/// As `find_next_frame` for a resumed reader, which expects few frames. Its reads grow with the
+/// bytes that it has found. Nothing if a block is unreadable or the frame is invalid.
+Result<std::optional<bool>> JournalReader::find_new_frame() {
+  Chunk& chunk = chunks_.front();
+  for (const std::int64_t at : {position_, kJournalDataBegin}) {
+    ONCELOG_TRY(load(chunk, at, kJournalBlockBytes));
+    if (!chunk.fault.ok()) return std::optional<bool>();
+    const std::optional<JournalFrameHeader> header = frame_header_at(at);
+    if (!header || header->sequence != sequence_) continue;
+    const std::int64_t ahead = std::min(bytes_read_, chunk_bytes_);
+    ONCELOG_TRY(load(chunk, at, std::max<std::int64_t>(header->bytes, ahead)));
+    return try_enter_frame(at, sequence_) ? std::optional(true) : std::nullopt;
+  }
+  return std::optional(false);
+}
+
 /// Looks directly after the last frame, and at the start of the ring. An unreadable block is an
 /// error only if it may be part of the frame.
 Result<bool> JournalReader::find_next_frame() {
   Chunk& chunk = chunks_.front();
   const bool is_loaded = std::exchange(has_read_ahead_, false);
+  if (is_resumed_ && !is_loaded) {
+    ONCELOG_TRY_ASSIGN(const std::optional<bool> found, find_new_frame());
+    if (found) return *found;
+  }
   Status fault;
   if (continuation_ == position_) {
     // The first read is small, because a journal may be nearly empty.

@@ -116,6 +116,7 @@ class JournalReader {
   bool is_partly_loaded(std::int64_t position, std::uint64_t sequence) const;
   std::optional<std::int64_t> find_continuation() const;
   bool try_enter_frame(std::int64_t position, std::uint64_t sequence);
+  Result<std::optional<bool>> find_new_frame();
   Result<bool> find_next_frame();
   Result<bool> reload_frame(std::int64_t position, std::uint64_t sequence);
   std::int64_t bytes_before_wrap() const;

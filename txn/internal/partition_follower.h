@@ -1,7 +1,9 @@
 // Inspects a partition repeatedly, and reads only the batches that were appended in between.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -32,6 +34,7 @@ class PartitionFollower {
   const std::string path_;
   const InspectOptions options_;
   std::shared_ptr<OfflineLog> loaded_;
+  std::optional<std::pair<Offset, std::int64_t>> stored_;  // see PartitionView::open
   FileStat sidecar_;  // before its log start offset was last read
 };
 

@@ -20,6 +20,7 @@ Result<PartitionInspector> PartitionFollower::poll() {
       loaded_.use_count() == 1 ? load_appends(*loaded_) : Result<bool>(false);
   if (!is_current.ok() || !*is_current) {
     loaded_.reset();
+    stored_.reset();
     sidecar_ = stat_sidecar();
     ONCELOG_TRY_ASSIGN(loaded_, load_offline_log(files_, path_, options_));
   }
@@ -60,7 +61,7 @@ Result<bool> PartitionFollower::load_appends(OfflineLog& loaded) {
   if (!loaded.log.report.damage.empty()) return false;
   ONCELOG_TRY_ASSIGN(const bool is_same_log, update_directory(directory));
   if (!is_same_log) return false;
-  ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory));
+  ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory, &stored_));
   const PartitionView& view = loaded.view;
   ONCELOG_TRY_ASSIGN(const DirectoryPlan names, classify_directory(view.files(), directory.path));
   if (!std::ranges::equal(names.segments, loaded.log.segments, {}, &SegmentFiles::log,
