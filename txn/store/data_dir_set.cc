@@ -285,9 +285,12 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   replay.rewrites_last_writes = true;
   replay.merges_reads = io_.has_threads() && io_.description().starts_with("io_uring");
   replay.skips_unreadable = options_.sets_aside_corrupt_journal;
-  // The segment cache is still empty, so the replays can share its descriptor budget.
-  replay.unsynced_files_max =
-      std::min(options_.open_files_max / 2, io_.files().descriptor_limit() / 4 / data_dirs_.size());
+  // An offline tool has nothing to serve while the segments are synced one by one, so they share a
+  // syncfs. The segment cache is still empty, so the replays can share its descriptor budget.
+  if (!options_.maintenance) {
+    replay.unsynced_files_max = std::min(options_.open_files_max / 2,
+                                         io_.files().descriptor_limit() / 4 / data_dirs_.size());
+  }
   replay.in_parallel = [this](std::size_t count, const std::function<void(std::size_t)>& task) {
     parallel_for(io_, static_cast<std::uint32_t>(count), count, task);
   };

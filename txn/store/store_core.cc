@@ -288,16 +288,28 @@ Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
   return stored ? stored_options_of(*stored) : LogOptions();
 }
 
+bool StoreCore::has_checkpointed_high_watermark(const TopicPartition& name) const {
+  const DataDir* const data_dir = registry_.describe(name).location.data_dir;
+  return data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark;
+}
+
+std::set<TopicPartition> StoreCore::unreplayed_logs() const {
+  std::set<TopicPartition> names;
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    for (const auto& failure : data_dir->replayed_journal().failures())
+      names.insert(failure.first);
+  }
+  return names;
+}
+
 LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
   if (!registry_.find(name).exists)
     return make_error(ErrorCode::kNotFound, "it is not in the store");
   ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, find_settings(name));
   if (!stored) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
   // It may be a replica, so a checkpointed high watermark stays as it is.
-  const DataDir* const data_dir = registry_.describe(name).location.data_dir;
   LogOpener::Request wanted{name};
-  if (data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark)
-    wanted.changes.visibility = Visibility::kEmbedder;
+  if (has_checkpointed_high_watermark(name)) wanted.changes.visibility = Visibility::kEmbedder;
   return opener_.open(wanted, LogOpener::Mode::kOpen);
 }
 
@@ -572,11 +584,9 @@ Status StoreCore::close_log(const std::shared_ptr<LogCore>& log) {
   return log->close_and_wait();
 }
 
-/// Returns the first error in the order of the logs' names.
-Status StoreCore::close_logs(std::int64_t upload_ms) {
-  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
-  if (cores.empty()) return shards_->drain_callbacks();
-  maintain_before_close(options_, control_, cores, upload_ms);
+/// Returns one status per log, in order.
+Result<std::vector<Status>> StoreCore::close_together(
+    const std::vector<std::shared_ptr<LogCore>>& cores) {
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size() + directories_.shards().size();
   Shard::Waiter* caller = nullptr;
@@ -608,6 +618,33 @@ Status StoreCore::close_logs(std::int64_t upload_ms) {
   };
   ONCELOG_TRY(control_.run_blocking(close_all));
   ONCELOG_TRY(shards_->drain_callbacks());
+  return results;
+}
+
+std::vector<Status> StoreCore::close_logs(const std::vector<TopicPartition>& names) {
+  const CallGate::Call call(calls_);
+  std::vector<Status> results(names.size(), call.status());
+  std::vector<std::shared_ptr<LogCore>> cores;
+  std::vector<std::size_t> positions;  // of `cores` in `names`
+  for (std::size_t i = 0; i < names.size() && call.status().ok(); ++i) {
+    std::shared_ptr<LogCore> core = registry_.find(names[i]).open;
+    if (core == nullptr) continue;
+    cores.push_back(std::move(core));
+    positions.push_back(i);
+  }
+  if (cores.empty()) return results;
+  const Result<std::vector<Status>> closed = close_together(cores);
+  for (std::size_t i = 0; i < cores.size(); ++i)
+    results[positions[i]] = closed.ok() ? (*closed)[i] : closed.status();
+  return results;
+}
+
+/// Returns the first error in the order of the logs' names.
+Status StoreCore::close_all_logs(std::int64_t upload_ms) {
+  const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
+  if (cores.empty()) return shards_->drain_callbacks();
+  maintain_before_close(options_, control_, cores, upload_ms);
+  ONCELOG_TRY_ASSIGN(const std::vector<Status> results, close_together(cores));
   for (const Status& closed : results)
     ONCELOG_TRY(closed);
   return {};
@@ -623,7 +660,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   remote_.bucket_run().finish();
   clients_.on_closing();
   for (const std::unique_ptr<DataShard>& data : directories_.shards())
-    data->print_space_before_close();  // `close_logs` waits for it
+    data->print_space_before_close();  // `close_all_logs` waits for it
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
   static_cast<void>(
@@ -636,7 +673,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   };
   Status logs_closed;
   try {
-    logs_closed = close_logs(upload_ms);
+    logs_closed = close_all_logs(upload_ms);
   } catch (...) {  // from a callback; a second call would not finish the shutdown
     static_cast<void>(close_directories());
     throw;

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <shared_mutex>
 #include <string>
 #include <vector>
@@ -100,6 +101,11 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   /// would.
   void shut_down();
 
+  // See txn/internal/many_logs.h.
+  std::vector<Status> close_logs(const std::vector<TopicPartition>& names);
+  bool has_checkpointed_high_watermark(const TopicPartition& name) const;
+  std::set<TopicPartition> unreplayed_logs() const;
+
   // For the coordinator, the offset store and the clients.
   std::vector<OpenOutcome> open_logs(const std::vector<TopicPartition>& names,
                                      const LogOpener::OptionsOf& options_of,
@@ -140,7 +146,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   LogOpener::Opened borrow(const TopicPartition& name);
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
 
-  Status close_logs(std::int64_t upload_ms);
+  Result<std::vector<Status>> close_together(const std::vector<std::shared_ptr<LogCore>>& cores);
+  Status close_all_logs(std::int64_t upload_ms);
   void set_ticks();
   LagSource lag_source();
 
