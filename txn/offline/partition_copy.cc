@@ -111,6 +111,9 @@ Result<PartitionCopy> copy_one_partition(Io& io, const std::string& path, Destin
 /// Fails only if the destination cannot take any more partitions.
 Status copy_listed_partitions(Io& io, const PartitionListing& listing, DataDirCopy& data_dir,
                               const CopyOptions& options, DataDirectoryCopy& result) {
+  // An interrupted copy keeps its finished partitions, except for about this much.
+  constexpr std::int64_t kWaitingBytesMax = 1 << 30;
+  data_dir.share_syncs(listing.partitions.size());
   for (const std::string& path : listing.unreadable) {
     result.missing.push_back(
         {partition_of_path(path),
@@ -126,12 +129,14 @@ Status copy_listed_partitions(Io& io, const PartitionListing& listing, DataDirCo
     Result<PartitionCopy> copy = copy_one_partition(io, path, data_dir, options);
     if (copy.ok()) {
       result.partitions.push_back(std::move(copy).value());
+      if (data_dir.waiting_bytes() >= kWaitingBytesMax) ONCELOG_TRY(data_dir.place_logs());
       continue;
     }
     result.missing.push_back({name, copy.error()});
     if (copy.error().code == ErrorCode::kDiskFull) destination = copy.error();
   }
-  return destination;
+  const Status placed = data_dir.place_logs();
+  return destination.ok() ? placed : destination;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // What a copy of a data directory costs, and who may read it.
 #include <sys/stat.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -85,6 +86,119 @@ TEST(DirectoryBackup, NoticesNewCheckpointsAndJournalsOfALargeSource) {
   EXPECT_FALSE(find().has_journal);
   ASSERT_OK(reader.files().open("/a/oncelog.journal", OpenMode::kCreate));
   EXPECT_TRUE(find().has_journal);
+}
+
+/// A closed store in "/a" with enough logs to share their syncs.
+class SharedSyncBackup : public ::testing::Test {
+ protected:
+  static constexpr int kLogs = 8;
+
+  void SetUp() override {
+    ASSERT_OK(machine_.start({"/a"}));
+    ASSERT_OK(fill_store(machine_.store(), kLogs));
+    ASSERT_OK(machine_.store().close());
+  }
+  /// The logs that open with both of their records. No other log may exist.
+  static int count_whole_logs(Store& store) {
+    const std::vector<OpenOutcome> outcomes = store.open_logs(nullptr);
+    for (const OpenOutcome& opened : outcomes) {
+      EXPECT_OK(opened.log);
+      if (!opened.log.ok()) continue;
+      EXPECT_EQ((*opened.log)->offsets().log_end, 2);
+      EXPECT_EQ((*opened.log)->recovery_report().verdict, Verdict::kNone);
+    }
+    return static_cast<int>(outcomes.size());
+  }
+  template <class Copy>
+  int count_operations(SimOperationKind kind, const Copy& copy) {
+    int count = 0;
+    machine_.on_operation([&](const SimOperation& one) { count += one.kind == kind ? 1 : 0; });
+    EXPECT_OK(copy());
+    machine_.on_operation(nullptr);
+    return count;
+  }
+
+  SimMachine machine_;
+};
+
+TEST_F(SharedSyncBackup, IsDurableOnReturn) {
+  ASSERT_OK(back_up_completely(machine_.io(), "/a", "/b"));
+  machine_.lose_power();
+
+  ASSERT_OK(machine_.start({"/b"}));
+  EXPECT_EQ(count_whole_logs(machine_.store()), kLogs);
+}
+
+TEST_F(SharedSyncBackup, APowerLossLeavesAWholeCopyOrAnUnfinishedOneWithOnlyWholeLogs) {
+  int finished = 0;
+  int unfinished_with_logs = 0;
+  const auto check = [&](SimMachine& crashed) {
+    FileSystem& files = crashed.io().files();
+    if (files.stat("/b/oncelog.restore").ok()) {
+      EXPECT_ERROR(ErrorCode::kPolicyViolation, crashed.start({"/b"}));
+      if (crashed.paths_with("b/" + long_topic() + "-0/").empty()) return;
+      ++unfinished_with_logs;
+      // As an operator would, who wants the partitions that it has.
+      ASSERT_OK(crashed.io().files().unlink("/b/oncelog.restore"));
+      ASSERT_OK(crashed.start({"/b"}));
+      for (const LogSummary& log : crashed.store().logs())
+        EXPECT_EQ(crashed.store().open_log(log.name).value()->offsets().log_end, 2);
+    } else if (!crashed.paths_with("b/" + long_topic()).empty()) {
+      ++finished;
+      ASSERT_OK(crashed.start({"/b"}));
+      EXPECT_EQ(count_whole_logs(crashed.store()), kLogs);
+    }
+  };
+
+  machine_.for_each_crash_state([&] { ASSERT_OK(back_up_completely(machine_.io(), "/a", "/b")); },
+                                check);
+
+  EXPECT_GT(finished, 0);
+  EXPECT_GT(unfinished_with_logs, 0);
+}
+
+TEST_F(SharedSyncBackup, StaysUnfinishedAndWithoutLogsIfTheSyncFails) {
+  const auto faults = std::make_shared<FaultPlan>();
+  ASSERT_OK(faults->add({.on = FaultPoint::kFsync, .file = "/b", .sys_errno = EIO}));
+  FaultIo io(std::shared_ptr<Io>(&machine_.io(), [](Io*) {}), faults);
+
+  EXPECT_ERROR(ErrorCode::kIo, back_up_data_directory(io, "/a", "/b"));
+
+  EXPECT_OK(machine_.io().files().stat("/b/oncelog.restore"));
+  EXPECT_ERROR(ErrorCode::kNotFound, machine_.io().files().stat("/b/" + long_topic() + "-0"));
+}
+
+TEST_F(SharedSyncBackup, IsTheOnlyCopyThatSyncsTheFileSystem) {
+  constexpr SimOperationKind kSyncfs = SimOperationKind::kSyncFileSystem;
+  const std::string first = "/a/" + long_topic() + "-0";
+  SimIo& io = machine_.io();
+  EXPECT_EQ(count_operations(kSyncfs, [&] { return back_up_completely(io, "/a", "/b"); }), 1);
+  EXPECT_EQ(count_operations(kSyncfs, [&] { return copy_partition_directory(io, first, "/c"); }),
+            0);
+  ASSERT_OK(machine_.start({"/a"}));
+  EXPECT_EQ(count_operations(kSyncfs, [&] { return machine_.store().back_up("/d"); }), 0);
+}
+
+TEST_F(SharedSyncBackup, SyncsEachFileWhereSyncfsIsUnreliable) {
+  struct WithoutSyncfs final : ForwardingIo, ForwardingFileSystem {
+    explicit WithoutSyncfs(Io& io)
+        : ForwardingIo(std::shared_ptr<Io>(&io, [](Io*) {})), ForwardingFileSystem(io.files()) {}
+    FileSystem& files() override { return *this; }
+    Result<std::unique_ptr<FileSystemSync>> prepare_file_system_sync(
+        const std::string& /*path*/) override {
+      return std::unique_ptr<FileSystemSync>();
+    }
+  };
+  {
+    WithoutSyncfs io(machine_.io());
+    EXPECT_EQ(count_operations(SimOperationKind::kSyncFileSystem,
+                               [&] { return back_up_completely(io, "/a", "/b"); }),
+              0);
+  }
+  machine_.lose_power();
+
+  ASSERT_OK(machine_.start({"/b"}));
+  EXPECT_EQ(count_whole_logs(machine_.store()), kLogs);
 }
 
 class CopyPermissions : public ::testing::Test {

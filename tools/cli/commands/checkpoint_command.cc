@@ -25,6 +25,7 @@
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "txn/internal/many_logs.h"
 
 namespace oncelog::tools {
 namespace {
@@ -200,7 +201,7 @@ int report_faults(FileSystem& files, const DataDirectoryCopy& result, const std:
 void warn_of_remote_parts(FileSystem& files, const DataDirectoryCopy& result) {
   bool is_any_tiered = false;
   for (const PartitionCopy& copy : result.partitions) {
-    const auto segments = list_partition_files(files, copy.path, PartitionFileKind::kLog);
+    const auto segments = list_stored_segments(files, copy.path);
     const Offset first = segments.ok() && !segments->empty() ? segments->front().base_offset : 0;
     const RemotePart remote = RemotePart::read(files, copy.path, std::max(first, copy.log_start));
     remote.warn();

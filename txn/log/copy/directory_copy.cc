@@ -9,6 +9,7 @@
 #include "oncelog/state_file.h"
 
 #include "index/text_files.h"
+#include "storage/base/assert.h"
 #include "storage/internal/own_files.h"
 #include "storage/internal/private_files.h"
 #include "storage/segment/derived_file.h"
@@ -99,7 +100,29 @@ Status DataDirCopy::begin() {
   return data_dir_->format().store();
 }
 
+void DataDirCopy::share_syncs(std::size_t logs) {
+  if (SharedSync::is_worthwhile(logs)) batch_ = shared_sync_.begin(to_, data_dir_->device());
+}
+
+Status DataDirCopy::add_log(std::string staging, std::string path, std::int64_t bytes) {
+  if (!batch_) return files_.rename(staging, path);
+  waiting_.push_back({std::move(staging), std::move(path)});
+  waiting_bytes_ += bytes;
+  return {};
+}
+
+Status DataDirCopy::place_logs() {
+  if (!batch_ || waiting_.empty()) return {};
+  ONCELOG_TRY(shared_sync_.sync(*batch_));
+  for (const WaitingLog& log : waiting_)
+    ONCELOG_TRY(files_.rename(log.staging, log.path));
+  waiting_.clear();
+  waiting_bytes_ = 0;
+  return {};
+}
+
 Status DataDirCopy::finish(const std::vector<MissingPartition>& missing) {
+  ONCELOG_ASSERT(waiting_.empty());
   // With these entries, the same partitions count as lost in the copy, and do not open empty.
   for (const MissingPartition& partition : missing)
     data_dir_->set_recovery_point(partition.name, 1);

@@ -23,6 +23,7 @@
 #include "txn/datadir/partition_directory.h"
 #include "txn/log/copy/derive_files.h"
 #include "txn/log/copy/log_copier.h"
+#include "txn/log/copy/unsynced_files.h"
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/manifest_file.h"
 #include "txn/log/settings/settings_file.h"
@@ -88,7 +89,9 @@ class LogBackup {
         data_dir_(data_dir),
         whole_(whole),
         staging_(staging_path(io, name, data_dir)),
-        files_(scheduled_, staging_),
+        files_(whole != nullptr && whole->shares_syncs() ? static_cast<FileSystem&>(unsynced_)
+                                                         : scheduled_,
+               staging_),
         copier_(files_, staging_) {}
 
   Result<PartitionCopy> run() {
@@ -279,7 +282,10 @@ class LogBackup {
   /// of an unfinished copy prevents that too.
   Status install(const SourceLog& log, const PartitionCopy& copy) {
     if (whole_ != nullptr) {
-      ONCELOG_TRY(files_.rename(staging_, copy.path));
+      std::int64_t bytes = 0;
+      for (const SourceSegment& segment : log.files.segments)
+        bytes += segment.bytes;
+      ONCELOG_TRY(whole_->add_log(staging_, copy.path, bytes));
       set_checkpoints(log, copy);
       return {};
     }
@@ -298,6 +304,7 @@ class LogBackup {
 
   Io& io_;
   ScheduledFiles scheduled_;
+  UnsyncedFiles unsynced_{scheduled_};
   CopySource& source_;
   const TopicPartition& name_;
   const std::string& data_dir_;

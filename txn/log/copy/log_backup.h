@@ -22,7 +22,7 @@ namespace oncelog {
 Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
                                   const std::string& data_dir);
 /// The same for one of many logs. The copy's name and checkpoints are durable only after
-/// `DataDirCopy::finish`.
+/// `DataDirCopy::finish`. With shared syncs, it has that name only after `DataDirCopy::place_logs`.
 Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
                                   DataDirCopy& destination);
 
