@@ -1,8 +1,10 @@
 // `oncelog recover`: opens logs as a writer would, reports what recovery did, closes them cleanly.
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <set>
+#include <span>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -20,9 +22,11 @@
 #include "tools/common/partition/interrupted_transactions.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/partition.h"
+#include "tools/common/partition/partition_writer.h"
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/partition/report_json.h"
 #include "tools/common/text.h"
+#include "txn/internal/many_logs.h"
 
 namespace oncelog::tools {
 namespace {
@@ -80,52 +84,52 @@ struct RecoverSummary {
   std::vector<std::string> problems;
 };
 
-/// Opens one log and describes it.
-Result<Json> recover_one(Store& store, FileSystem& files, const std::string& directory,
-                         const RecoverArguments& options, RecoverSummary& summary,
-                         TransactionRecovery* transactions) {
-  ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
-  ONCELOG_TRY_ASSIGN(const auto log,
-                     open_for_maintenance(store, files, place,
-                                          log_options(options, settings_of(store, place.name))));
-  ONCELOG_TRY_ASSIGN(auto steps, steps_after_recovery(*log, files, place.root));
-  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
-                     options.accept_loss ? accept_recorded_losses(files, log->directory())
-                                         : list_recorded_losses(files, log->directory()));
-  if (!losses.empty() && !options.accept_loss) {
-    steps.push_back(is_member_directory(files, place.root) ? kCopyReplicaAgain
-                                                           : step_for_recorded_loss(directory));
+/// The findings about one log, which are reported after its group has been closed.
+struct RecoveredLog {
+  RecoveryReport report;
+  LogOffsets offsets;
+  std::vector<RecordedLoss> losses;
+  std::vector<std::string> steps;
+};
+
+/// Accepts the log's recorded losses if `options` say so.
+Result<RecoveredLog> review_recovered(const Log& log, FileSystem& files,
+                                      const std::string& directory, const std::string& data_dir,
+                                      const RecoverArguments& options) {
+  RecoveredLog found{log.recovery_report(), log.offsets(), {}, {}};
+  ONCELOG_TRY_ASSIGN(found.steps, steps_after_recovery(log, files, data_dir));
+  ONCELOG_TRY_ASSIGN(found.losses, options.accept_loss
+                                       ? accept_recorded_losses(files, log.directory())
+                                       : list_recorded_losses(files, log.directory()));
+  if (!found.losses.empty() && !options.accept_loss) {
+    found.steps.push_back(is_member_directory(files, data_dir) ? kCopyReplicaAgain
+                                                               : step_for_recorded_loss(directory));
   }
-  const RecoveryReport& report = log->recovery_report();
-  const LogOffsets offsets = log->offsets();
-  if (!options.json) {
-    print_line("{}: {}", directory, log_range_text(offsets.log_start, offsets.log_end));
-    if (offsets.local_start > offsets.log_start) {
-      print_line("in the bucket, and not checked: {}",
-                 offset_range_text(offsets.log_start, offsets.local_start - 1));
-    }
-    print_lines(to_string(report));
-    if (!losses.empty() && options.accept_loss) print_line("the loss is acknowledged");
-    for (const std::string& step : steps)
-      print_line("next: {}", step);
+  return found;
+}
+
+void print_recovered(const std::string& directory, const RecoveredLog& log, bool accepts_loss) {
+  const LogOffsets& offsets = log.offsets;
+  print_line("{}: {}", directory, log_range_text(offsets.log_start, offsets.log_end));
+  if (offsets.local_start > offsets.log_start) {
+    print_line("in the bucket, and not checked: {}",
+               offset_range_text(offsets.log_start, offsets.local_start - 1));
   }
-  if (transactions != nullptr) transactions->inspect(*log);
-  ONCELOG_TRY(log->close());
-  if (report.verdict == Verdict::kDamage) {
-    summary.problems.push_back(directory + ": corrupt");
-  } else if (!losses.empty() && !options.accept_loss) {
-    summary.problems.push_back(directory + ": lost records");
-  } else if (report.verdict != Verdict::kNone) {
-    ++summary.truncated;
-  }
+  print_lines(to_string(log.report));
+  if (!log.losses.empty() && accepts_loss) print_line("the loss is acknowledged");
+  for (const std::string& step : log.steps)
+    print_line("next: {}", step);
+}
+
+Json recovered_json(const std::string& directory, const RecoveredLog& log, bool accepts_loss) {
   return Json::object({{"directory", directory},
-                       {"logStartOffset", offsets.log_start},
-                       {"logEndOffset", offsets.log_end},
-                       {"highWatermark", offsets.high_watermark},
-                       {"lastStableOffset", offsets.last_stable},
-                       {"nextSteps", Json::Array(steps.begin(), steps.end())},
-                       {"report", report_json(report)},
-                       {"losses", losses_json(losses, options.accept_loss)}});
+                       {"logStartOffset", log.offsets.log_start},
+                       {"logEndOffset", log.offsets.log_end},
+                       {"highWatermark", log.offsets.high_watermark},
+                       {"lastStableOffset", log.offsets.last_stable},
+                       {"nextSteps", Json::Array(log.steps.begin(), log.steps.end())},
+                       {"report", report_json(log.report)},
+                       {"losses", losses_json(log.losses, accepts_loss)}});
 }
 
 /// The partitions that the offset checkpoints list but that have no directory. Unlike
@@ -147,6 +151,7 @@ std::set<TopicPartition> find_missing_partitions(FileSystem& files,
         missing.insert(*std::move(name));
     }
   }
+  const std::set<std::string> present(listing.partitions.begin(), listing.partitions.end());
   std::erase_if(missing, [&](const TopicPartition& name) {
     const std::string path = text("{}/{}", listing.data_dir, to_string(name));
     // An unreadable directory, or one of an unfinished move or deletion, is not a loss.
@@ -154,8 +159,7 @@ std::set<TopicPartition> find_missing_partitions(FileSystem& files,
       return other.path == path ||
              (other.path.starts_with(path + ".") && !other.path.ends_with("-stray"));
     };
-    return std::ranges::count(listing.partitions, path) > 0 ||
-           std::ranges::any_of(listing.skipped, is_its_directory);
+    return present.contains(path) || std::ranges::any_of(listing.skipped, is_its_directory);
   });
   return missing;
 }
@@ -168,8 +172,8 @@ int recover_missing(Store& store, FileSystem& files, const PartitionListing& lis
   const std::vector<LogSummary> logs = store.logs();
   for (const TopicPartition& name : find_missing_partitions(files, listing)) {
     const std::string path = text("{}/{}", listing.data_dir, to_string(name));
-    const auto known = std::ranges::find(logs, name, &LogSummary::name);
-    if (known != logs.end()) {
+    const auto known = std::ranges::lower_bound(logs, name, {}, &LogSummary::name);
+    if (known != logs.end() && known->name == name) {
       if (known->directory != path)
         print_error(
             text("{}: has a checkpoint entry, but the log is in {}", path, known->directory));
@@ -251,7 +255,7 @@ class RecoverRun {
     accepts_ = options_.accept_loss && listings.front().is_data_dir;
     ONCELOG_TRY(open(listings));
     for (const PartitionListing& listing : listings)
-      recover_logs(listing);
+      ONCELOG_TRY(recover_logs(listing));
     if (transactions_) end_transactions(listings);
     if (const Status closed = store_ ? store_->close() : Status{}; !closed.ok())
       report(closed.error());
@@ -288,30 +292,73 @@ class RecoverRun {
     return {};
   }
 
-  void recover_logs(const PartitionListing& listing) {
+  Status recover_logs(const PartitionListing& listing) {
     if (listing.partitions.empty() && !options_.json)
       print_line("{}: no partitions", listing.data_dir);
     code_ = std::max(code_, report_unreadable(listing));
-    if (!store_) return;
-    for (const std::string& directory : listing.partitions) {
-      auto recovered =
-          recover_one(*store_, io_->files(), directory, options_, summary_, transactions_.get());
-      if (recovered.ok()) {
-        logs_.push_back(std::move(recovered).value());
-        continue;
-      }
-      report(recovered.error());
-      summary_.problems.push_back(
-          text("{}: not recovered: {}", directory, recovered.error().message));
-      logs_.push_back(Json::object({{"directory", directory},
-                                    {"error", to_string(recovered.error().code)},
-                                    {"message", to_string(recovered.error())}}));
+    if (!store_) return {};
+    const std::size_t size_max = group_size_max(io_->files());
+    for (std::span<const std::string> rest = listing.partitions; !rest.empty();) {
+      const std::size_t size = std::min(size_max, rest.size());
+      ONCELOG_TRY(recover_group(rest.first(size)));
+      rest = rest.subspan(size);
     }
     const std::size_t before = missing_.size();
     code_ = std::max(code_, recover_missing(*store_, io_->files(), listing, options_, missing_,
                                             transactions_.get()));
     if (missing_.size() > before && !accepts_)
       summary_.problems.push_back(listing.data_dir + ": missing partitions");
+    return {};
+  }
+
+  /// Fails only for a name that `list_recovered_paths` would have refused.
+  Status recover_group(std::span<const std::string> directories) {
+    std::vector<PartitionPlace> places;
+    std::vector<TopicPartition> names;
+    for (const std::string& directory : directories) {
+      ONCELOG_TRY_ASSIGN(PartitionPlace place, partition_place(directory));
+      names.push_back(place.name);
+      places.push_back(std::move(place));
+    }
+    const std::vector<MaintainedLog> opened = open_group_for_maintenance(
+        *store_, io_->files(), places, std::bind_front(log_options, std::cref(options_)));
+    std::vector<Result<RecoveredLog>> found;
+    for (std::size_t i = 0; i < opened.size(); ++i) {
+      const Result<std::shared_ptr<Log>>& log = opened[i].log;
+      found.push_back(
+          log.ok() ? review_recovered(**log, io_->files(), directories[i], places[i].root, options_)
+                   : log.error());
+      if (found.back().ok() && transactions_) transactions_->inspect(**log);
+    }
+    const std::vector<Status> closed = close_logs_together(*store_, names);
+    for (std::size_t i = 0; i < opened.size(); ++i) {
+      for (const std::string& warning : opened[i].warnings)
+        print_error(warning);
+      report_log(directories[i], found[i], closed[i]);
+    }
+    return {};
+  }
+
+  void report_log(const std::string& directory, const Result<RecoveredLog>& log,
+                  const Status& closed) {
+    if (log.ok() && !options_.json) print_recovered(directory, *log, options_.accept_loss);
+    if (!log.ok() || !closed.ok()) {
+      const Error& error = log.ok() ? closed.error() : log.error();
+      report(error);
+      summary_.problems.push_back(text("{}: not recovered: {}", directory, error.message));
+      logs_.push_back(Json::object({{"directory", directory},
+                                    {"error", to_string(error.code)},
+                                    {"message", to_string(error)}}));
+      return;
+    }
+    if (log->report.verdict == Verdict::kDamage) {
+      summary_.problems.push_back(directory + ": corrupt");
+    } else if (!log->losses.empty() && !options_.accept_loss) {
+      summary_.problems.push_back(directory + ": lost records");
+    } else if (log->report.verdict != Verdict::kNone) {
+      ++summary_.truncated;
+    }
+    logs_.push_back(recovered_json(directory, *log, options_.accept_loss));
   }
 
   void end_transactions(const std::vector<PartitionListing>& listings) {

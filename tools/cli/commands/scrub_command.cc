@@ -1,13 +1,19 @@
 // `oncelog scrub`: reads segments again, slowly, and repairs what is derived from them.
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
+
+#include "oncelog/journal_view.h"
 
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/partition_writer.h"
@@ -89,31 +95,98 @@ void print(const ScrubArguments& arguments, const std::string& directory,
              count_text(report.batches, "batch"), count_text(report.bytes, "byte"));
 }
 
-/// Scrubs partitions under one rate limit and one time limit.
+/// A partition as it was before its store was opened, which removes the clean-shutdown marker.
+struct CheckedPartition {
+  Result<PartitionPlace> place;
+  std::optional<Offset> log_start = {};            ///< unless the partition could not be read
+  std::optional<PartitionInspector> corrupt = {};  ///< has the problems to report
+  bool has_journal = false;                        ///< it is replayed before the scrub
+  std::int64_t scanned_bytes = 0;
+
+  /// Opening and closing this log could record the loss of committed records as its normal state.
+  bool must_stay_closed() const {
+    return corrupt && corrupt->recovery_report().verdict != Verdict::kDamage;
+  }
+};
+
+CheckedPartition check_before_scrub(FileSystem& files, const std::string& path) {
+  const Progress progress(text("checking {}", path));
+  const auto log = PartitionInspector::open(files, path);
+  if (!log.ok()) return {existing_place(path)};
+  const Status allowed = check_may_modify(path);
+  CheckedPartition checked{allowed.ok() ? partition_place(path) : allowed.error()};
+  checked.log_start = log->offsets().log_start;
+  checked.has_journal = log->directory().has_journal;
+  checked.scanned_bytes = log->recovery_report().bytes_scanned;
+  if (!checked.has_journal && !log->recovery_report().damage.empty()) checked.corrupt = *log;
+  return checked;
+}
+
+/// Scrubs partitions under one rate limit and one time limit. It works in groups: all partitions of
+/// a group are checked, and then share one store and its flushes.
 class ScrubRun {
  public:
-  ScrubRun(Io& io, const ScrubArguments& arguments, const PartitionListing& listing)
-      : files_(io.files()),
+  ScrubRun(std::shared_ptr<Io> io, const ScrubArguments& arguments, const PartitionListing& listing)
+      : io_(std::move(io)),
         arguments_(arguments),
         listing_(listing),
-        pace_(arguments, io.clock()) {}
+        pace_(arguments, io_->clock()) {}
 
+  /// REQUIRES: it is called for the partitions of the listing in order.
   int scrub_next(const std::string& path) {
     if (stopped_) return kExitFine;
-    Progress progress(text("scrubbing {}", path), segment_bytes(files_, path));
-    const auto before = PartitionInspector::open(files_, path);
-    const bool corrupt = before.ok() && !before->directory().has_journal &&
-                         !before->recovery_report().damage.empty();
-    // Opening and closing this log could record the loss of committed records as its normal state.
-    if (corrupt && before->recovery_report().verdict != Verdict::kDamage)
-      return report_problems(*before);
-    const auto report = scrub(path, progress);
-    if (!report.ok()) {
-      stopped_ = report.error().code == ErrorCode::kLocked;
-      return fail(report.error());
+    if (group_.empty()) check_group();
+    int code = scrub_and_report(path, group_.front());
+    group_.pop_front();
+    ++done_;
+    if (group_.empty() || stopped_) code = std::max(code, close_group());
+    return code;
+  }
+
+ private:
+  void check_group() {
+    // Opening a log repeats the scan of its check, which should still be in the page cache.
+    constexpr std::int64_t kScannedBytesMax = 1 << 30;
+    files_ = with_journal_cache(io_->files());
+    std::size_t size = std::min(group_size_max(*files_), listing_.partitions.size() - done_);
+    // Groups start small, so that a short time limit is not spent on logs that are never scrubbed.
+    if (arguments_.budget_ms > 0) size = std::min(size, pace_.expired() ? 1 : done_ + 1);
+    for (std::int64_t scanned = 0; group_.size() < size && scanned < kScannedBytesMax;) {
+      group_.push_back(check_before_scrub(*files_, listing_.partitions[done_ + group_.size()]));
+      scanned += group_.back().scanned_bytes;
+      // The next check is valid only once the journal is replayed, and an inspector holds files.
+      if (group_.back().has_journal || group_.back().corrupt) break;
     }
+  }
+
+  Status open_group() {
+    ONCELOG_TRY_ASSIGN(store_, open_store({group_.front().place->root}, io_));
+    std::vector<PartitionPlace> places;
+    for (const CheckedPartition& partition : group_) {
+      if (partition.place.ok() && !partition.must_stay_closed()) places.push_back(*partition.place);
+    }
+    const auto to_read_everything = [](LogOptions options) {
+      options.on_damage = OnDamage::kReadOnly;
+      return options;
+    };
+    for (MaintainedLog& log :
+         open_group_for_maintenance(*store_, *files_, places, to_read_everything))
+      logs_.push_back(std::move(log));
+    return {};
+  }
+
+  int close_group() {
+    logs_.clear();
+    const Status closed = store_ ? std::exchange(store_, nullptr)->close() : Status();
+    return closed.ok() ? kExitFine : fail(closed.error());
+  }
+
+  int scrub_and_report(const std::string& path, const CheckedPartition& before) {
+    if (before.corrupt && before.must_stay_closed()) return report_problems(*before.corrupt);
+    const auto report = scrub(path, before);
+    if (!report.ok()) return fail(report.error());
     print(arguments_, path, *report);
-    if (before.ok()) RemotePart::read(files_, *before).warn();
+    if (before.log_start) RemotePart::read(*files_, path, *before.log_start).warn();
     stopped_ = !report->finished;
     if (stopped_ && !arguments_.json) {
       print_line("resume with {}--from {}",
@@ -123,32 +196,40 @@ class ScrubRun {
                  report->next_offset);
     }
     if (!std::ranges::all_of(report->findings, &ScrubFinding::repaired)) return kExitDamaged;
-    return corrupt ? report_problems(*before) : kExitFine;
+    return before.corrupt ? report_problems(*before.corrupt) : kExitFine;
   }
 
- private:
-  Result<ScrubReport> scrub(const std::string& path, Progress& progress) {
-    const bool is_first = path == listing_.partitions.front();
-    if (!is_first && pace_.expired()) return ScrubReport{.findings = {}, .finished = false};
+  Result<ScrubReport> scrub(const std::string& path, const CheckedPartition& before) {
+    if (done_ > 0 && pace_.expired()) return ScrubReport{.findings = {}, .finished = false};
+    ONCELOG_TRY(before.place.status());
+    if (const Status opened = store_ ? Status() : open_group(); !opened.ok()) {
+      stopped_ = opened.error().code == ErrorCode::kLocked;
+      return opened.error();
+    }
+    const MaintainedLog next = std::move(logs_.front());
+    logs_.pop_front();
+    for (const std::string& warning : next.warnings)
+      print_error(warning);
+    ONCELOG_TRY(next.log.status());
+    Progress progress(text("scrubbing {}", path), segment_bytes(*files_, path));
     ScrubOptions how;
-    how.from = is_first ? arguments_.from : 0;
+    how.from = done_ == 0 ? arguments_.from : 0;
     how.on_read = [&](std::int64_t bytes) {
       progress.advance(bytes);
       return pace_(bytes);
     };
-    return in_store_of(path, [&](Store& store, const TopicPartition& name) -> Result<ScrubReport> {
-      LogOptions options = settings_of(store, name);
-      options.on_damage = OnDamage::kReadOnly;  // to look at all of it
-      ONCELOG_TRY_ASSIGN(const auto log,
-                         open_for_maintenance(store, files_, {listing_.data_dir, name}, options));
-      return log->scrub(how);
-    });
+    return (*next.log)->scrub(how);
   }
 
-  FileSystem& files_;
+  const std::shared_ptr<Io> io_;
   const ScrubArguments& arguments_;
   const PartitionListing& listing_;
   Pace pace_;
+  std::shared_ptr<FileSystem> files_;   // with a cache for the group
+  std::size_t done_ = 0;                // partitions of the listing
+  std::deque<CheckedPartition> group_;  // the next ones
+  std::shared_ptr<Store> store_;        // null until a log of the group is needed
+  std::deque<MaintainedLog> logs_;      // of those in `group_` that may be opened
   bool stopped_ = false;
 };
 
@@ -169,7 +250,8 @@ int run(const ScrubArguments& arguments) {
   } else if (listing->is_data_dir && arguments.from != 0) {
     return refuse_for_data_dir("--from without --from-partition", *listing);
   }
-  ScrubRun scrubs(**io, arguments, *listing);
+  raise_open_file_limit();  // for larger groups
+  ScrubRun scrubs(*io, arguments, *listing);
   return for_each_partition(*listing, arguments.json,
                             [&](const std::string& path) { return scrubs.scrub_next(path); });
 }

@@ -5,8 +5,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <map>
+#include <thread>
 #include <utility>
 
 #include "oncelog/recorded_loss.h"
@@ -15,8 +18,46 @@
 #include "tools/common/partition/partition.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "txn/internal/many_logs.h"
 
 namespace oncelog::tools {
+namespace {
+
+std::string directory_of_place(const PartitionPlace& place) {
+  return text("{}/{}", place.root, to_string(place.name));
+}
+
+LogOptions stored_or_default_options(Store& store, const TopicPartition& name,
+                                     std::vector<std::string>& warnings) {
+  const Result<LogOptions> stored = store.stored_options(name);
+  if (stored.ok()) return *stored;
+  if (stored.error().code == ErrorCode::kDamaged)
+    warnings.push_back(text("{}; using the default settings", to_string(stored.error())));
+  return {};  // after another error, opening the log fails too
+}
+
+LogOptions maintenance_options(const Store& store, const TopicPartition& name, LogOptions options) {
+  if (has_checkpointed_high_watermark(store, name)) options.visibility = Visibility::kEmbedder;
+  options.retention_ms = -1;
+  options.retention_bytes = -1;
+  options.local_retention_ms = -1;
+  options.local_retention_bytes = -1;
+  options.producer_expiration_ms = kUnlimited;
+  options.file_delete_delay_ms = 0;
+  return options;
+}
+
+Result<std::shared_ptr<Log>> with_repair_hint(FileSystem& files, const PartitionPlace& place,
+                                              Result<std::shared_ptr<Log>> log) {
+  if (log.ok() || log.error().code != ErrorCode::kDamaged ||
+      !files.stat(directory_of_place(place)).ok())
+    return log;
+  Error error = std::move(log).error();
+  error.message += "; `oncelog repair --dry-run` shows the next step";
+  return error;
+}
+
+}  // namespace
 
 Result<PartitionPlace> partition_place(const std::string& directory) {
   const std::string path = absolute_path(directory);
@@ -91,6 +132,7 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   options.driver = Driver::kCaller;
   options.background = false;
   options.maintenance = true;
+  options.recovery_threads = std::clamp(std::thread::hardware_concurrency(), 1U, 64U);
   options.listener = [](const StoreEvent&) {};  // each command reports its problems itself
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> store, Store::open(options));
   // Only the first process after a crash sees the journal or an invalid checkpoint file.
@@ -101,31 +143,59 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
 }
 
 LogOptions settings_of(Store& store, const TopicPartition& name) {
-  const Result<LogOptions> stored = store.stored_options(name);
-  if (stored.ok()) return *stored;
-  if (stored.error().code == ErrorCode::kDamaged)
-    print_error(text("{}; using the default settings", to_string(stored.error())));
-  return {};  // after another error, opening the log fails too
+  std::vector<std::string> warnings;
+  LogOptions options = stored_or_default_options(store, name, warnings);
+  for (const std::string& warning : warnings)
+    print_error(warning);
+  return options;
 }
 
 Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& files,
                                                   const PartitionPlace& place, LogOptions options) {
-  const std::string directory = text("{}/{}", place.root, to_string(place.name));
-  const Progress progress(text("loading {}", directory));
-  const auto found = find_partition(files, directory);
-  if (found.ok() && found->checkpoints.high_watermark) options.visibility = Visibility::kEmbedder;
-  options.retention_ms = -1;
-  options.retention_bytes = -1;
-  options.local_retention_ms = -1;
-  options.local_retention_bytes = -1;
-  options.producer_expiration_ms = kUnlimited;
-  options.file_delete_delay_ms = 0;
-  auto log = store.open_log(place.name, options);
-  if (log.ok() || log.error().code != ErrorCode::kDamaged || !files.stat(directory).ok())
-    return log;
-  Error error = std::move(log).error();
-  error.message += "; `oncelog repair --dry-run` shows the next step";
-  return error;
+  const Progress progress(text("loading {}", directory_of_place(place)));
+  return with_repair_hint(
+      files, place,
+      store.open_log(place.name, maintenance_options(store, place.name, std::move(options))));
+}
+
+std::size_t group_size_max(FileSystem& files) {
+  // An open log holds one. The others are for the threads that recover logs, and for the store.
+  constexpr std::size_t kDescriptorsPerLog = 8;
+  constexpr std::size_t kLogsMax = 1024;  // a larger group would not close in one batch
+  return std::clamp<std::size_t>(files.descriptor_limit() / kDescriptorsPerLog, 1, kLogsMax);
+}
+
+std::vector<MaintainedLog> open_group_for_maintenance(
+    Store& store, FileSystem& files, const std::vector<PartitionPlace>& places,
+    const std::function<LogOptions(LogOptions)>& adjusted) {
+  std::vector<MaintainedLog> logs;
+  if (places.empty()) return logs;
+  const Progress progress(text("loading {}{}", directory_of_place(places.front()),
+                               places.size() == 1 ? "" : text(" and {} more", places.size() - 1)));
+  std::vector<TopicPartition> names;
+  std::map<TopicPartition, LogOptions> options;
+  for (const PartitionPlace& place : places) {
+    MaintainedLog& log = logs.emplace_back(MaintainedLog{std::shared_ptr<Log>()});
+    names.push_back(place.name);
+    options[place.name] = maintenance_options(
+        store, place.name, adjusted(stored_or_default_options(store, place.name, log.warnings)));
+  }
+  const std::vector<OpenOutcome> outcomes = open_logs_together(
+      store, names, [&options](const TopicPartition& name) { return options.at(name); });
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const auto& [name, first] = outcomes[i];
+    // Another log can fail a shared flush, or use up the descriptors while it is recovered.
+    const bool is_repeated =
+        places.size() > 1 && !first.ok() && first.error().code == ErrorCode::kIo;
+    logs[i].log = with_repair_hint(files, places[i],
+                                   is_repeated ? store.open_log(name, options.at(name)) : first);
+    if (!is_repeated || !logs[i].log.ok()) continue;
+    logs[i].warnings.push_back(
+        text("{}: opened at the second attempt, so its report may omit a truncation; the first "
+             "failed with: {}",
+             directory_of_place(places[i]), to_string(first.error())));
+  }
+  return logs;
 }
 
 void warn_of_losses(FileSystem& files, const Log& log) {

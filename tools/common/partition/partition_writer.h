@@ -1,11 +1,11 @@
 // Opens partitions for writing on behalf of a command: a store on the data root, closed cleanly.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <type_traits>
-#include <utility>
 #include <vector>
 
 #include "oncelog/log.h"
@@ -51,22 +51,23 @@ LogOptions settings_of(Store& store, const TopicPartition& name);
 /// expiry, which no command applies unasked.
 Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& files,
                                                   const PartitionPlace& place, LogOptions options);
+
+/// A result of `open_group_for_maintenance`.
+struct MaintainedLog {
+  Result<std::shared_ptr<Log>> log;
+  std::vector<std::string> warnings = {};  ///< for stderr, before anything else about this log
+};
+/// The most logs that should be open together, under the current limit on descriptors.
+std::size_t group_size_max(FileSystem& files);
+/// As `open_for_maintenance` with `adjusted(settings_of(...))` for each place, but concurrently and
+/// with shared flushes. Returns one result per place, in order. No log fails because of another.
+std::vector<MaintainedLog> open_group_for_maintenance(
+    Store& store, FileSystem& files, const std::vector<PartitionPlace>& places,
+    const std::function<LogOptions(LogOptions)>& adjusted);
+
 /// Warns on stderr if opening the log truncated an incomplete write.
 void warn_of_truncation(const Log& log);
 /// Warns on stderr of each loss that has not been acknowledged.
 void warn_of_losses(FileSystem& files, const Log& log);
-
-/// Runs `work(store, name)` with the store of a partition that exists, and closes the store cleanly
-/// whatever comes of it. An error of `work` counts before one of the close.
-template <class Work>
-std::invoke_result_t<const Work&, Store&, const TopicPartition&> in_store_of(
-    const std::string& directory, const Work& work) {
-  ONCELOG_TRY_ASSIGN(const PartitionPlace place, existing_place(directory));
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(place.root));
-  auto result = work(*store, place.name);
-  Status closed = store->close();
-  if (result.ok() && !closed.ok()) return std::move(closed).error();
-  return result;
-}
 
 }  // namespace oncelog::tools
