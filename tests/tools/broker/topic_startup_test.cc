@@ -11,6 +11,8 @@
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/metadata/metadata_log.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/stray_partitions.h"
+#include "tools/common/metadata/topic_catalog.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -290,6 +292,85 @@ TEST(TopicStartup, DoesNotTakeALostOffsetsPartitionForAnInterruptedCreation) {
   options.internal["__consumer_offsets"].partitions = 2;
 
   EXPECT_ERROR(ErrorCode::kNotFound, plan_startup(options, machine.store()));
+}
+
+/// A kill during the creation of the topic "new", and while `written` had a record in the journal.
+class KilledCreation : public ::testing::Test {
+ protected:
+  static constexpr std::int32_t kPartitions = 10;
+
+  void kill_with_record_in(const TopicPartition& written) {
+    machine_.options().commit = CommitStrategy::kSharedJournal;
+    machine_.options().journal_bytes_max = 256 << 10;
+    ASSERT_OK(machine_.start({"/data"}));
+    ASSERT_OK(save_topics(machine_.io().files(), "/data", {.creating = {{"new", kPartitions}}}));
+    const auto log = machine_.store().open_log(written).value();
+    for (std::int32_t i = 0; i < kPartitions; ++i) {
+      if (written != TopicPartition{"new", i}) {
+        ASSERT_OK(machine_.store().open_log({"new", i}));
+      }
+    }
+    ASSERT_OK(log->append_record({.value = "v"}));
+    machine_.lose_power();
+    ASSERT_EQ(machine_.io().files().stat(text("{}/{:020}.log", log->directory(), 0)).value().size,
+              0);
+  }
+  template <class Work>
+  std::int64_t journal_bytes_read_by(const Work& work) {
+    std::int64_t bytes = 0;
+    machine_.on_operation([&bytes](const SimOperation& one) {
+      if (one.kind == SimOperationKind::kRead && one.path.contains("journal")) bytes += one.bytes;
+    });
+    work();
+    machine_.on_operation(nullptr);
+    return bytes;
+  }
+  TopicOptions options() {
+    return {.io = std::shared_ptr<Io>(&machine_.io(), [](Io*) {}), .data_dirs = {"/data"}};
+  }
+
+  oncelog::testing::SimMachine machine_;
+};
+
+TEST_F(KilledCreation, IsFoundWithoutReadingTheJournal) {
+  kill_with_record_in({"old", 0});
+  EXPECT_EQ(journal_bytes_read_by([&] { EXPECT_OK(set_strays_aside(options())); }), 0);
+  ASSERT_OK(machine_.start({"/data"}));
+  ASSERT_OK(machine_.io().files().stat("/data/oncelog.journal"));
+
+  EXPECT_EQ(journal_bytes_read_by([&] {
+              const StartupPlan plan = plan_startup(options(), machine_.store()).value();
+              EXPECT_TRUE(plan.current.creating.contains("new"));
+            }),
+            0);
+}
+
+TEST_F(KilledCreation, CostsAnOfflineCommandOneScanOfTheJournal) {
+  kill_with_record_in({"old", 0});
+  FileSystem& files = machine_.io().files();
+  const std::int64_t one_scan =
+      journal_bytes_read_by([&] { EXPECT_OK(was_ever_written(files, "/data/new-0", {})); });
+
+  // Each partition also reads the header and looks for new frames.
+  EXPECT_LT(journal_bytes_read_by([&] { EXPECT_OK(read_topic_catalog(files, "/data")); }),
+            kPartitions / 2 * one_scan);
+}
+
+TEST_F(KilledCreation, IsKeptIfTheReplayRestoredARecord) {
+  kill_with_record_in({"new", 3});
+  ASSERT_OK(machine_.start({"/data"}));
+
+  EXPECT_TRUE(plan_startup(options(), machine_.store()).value().current.creating.empty());
+}
+
+TEST_F(KilledCreation, IsKeptIfARecordIsStillOnlyInTheJournal) {
+  kill_with_record_in({"new", 3});
+  ASSERT_OK(
+      machine_.faults().add({.on = FaultPoint::kAny, .file = "/data/new-3/*.log", .times = -1}));
+  ASSERT_OK(machine_.start({"/data"}));
+  ASSERT_EQ(machine_.io().files().stat(text("/data/new-3/{:020}.log", 0)).value().size, 0);
+
+  EXPECT_TRUE(plan_startup(options(), machine_.store()).value().current.creating.empty());
 }
 
 TEST(TopicStartup, DoesNotAcceptALossByCreatingTheTopic) {

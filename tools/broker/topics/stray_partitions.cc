@@ -33,6 +33,7 @@ Result<std::vector<StrayPartition>> find_strays(const TopicOptions& options) {
   if (sources.data_dirs.empty()) return std::vector<StrayPartition>();
   ONCELOG_TRY_ASSIGN(TopicCopies copies, load_topic_copies(files, sources.data_dirs));
   sources.stored = std::move(copies.contents);
+  sources.journaled.emplace();  // only its topic id makes a directory a stray
   Result<TopicCatalog> catalog = read_topic_catalog(files, std::move(sources));
   if (catalog.ok()) return std::move(catalog->strays);
   // Loading the topics reports these, unless the store takes the directory offline.

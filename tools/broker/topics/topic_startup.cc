@@ -4,9 +4,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
+
+#include "oncelog/journal_view.h"
 
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
@@ -15,6 +18,7 @@
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
+#include "txn/internal/many_logs.h"
 #include "txn/internal/startup.h"
 
 namespace oncelog::tools::broker {
@@ -73,22 +77,24 @@ std::string describe_missing(std::int32_t count, const PresentPartitions& presen
 
 /// Whether an incomplete internal topic can only be the result of a crash while the library was
 /// creating it.
-bool is_interrupted_creation(const TopicOptions& options, const PresentPartitions& present) {
-  FileSystem& files = options.io->files();
+bool is_interrupted_creation(const TopicOptions& options, const Store& store,
+                             const PresentPartitions& present) {
+  const std::shared_ptr<FileSystem> files = with_journal_cache(options.io->files());
+  const JournaledLogs journaled = unreplayed_logs_of(store);
   const bool is_from_zookeeper =
-      !read_meta_property(files, options.data_dirs.front(), "broker.id").empty();
+      !read_meta_property(*files, options.data_dirs.front(), "broker.id").empty();
   return !is_from_zookeeper && std::ranges::all_of(present, [&](const auto& partition) {
-    const Result<bool> written = was_ever_written(files, partition.second);
+    const Result<bool> written = was_ever_written(*files, partition.second, journaled);
     return written.ok() && !*written;
   });
 }
 
-Status plan_missing(const TopicOptions& options, const std::string& name,
-                    const PresentPartitions& present, bool is_any_offline, bool has_loss,
-                    StartupPlan& plan) {
+Status plan_missing(const TopicOptions& options, const Store& store, const std::string& name,
+                    const PresentPartitions& present, bool has_loss, StartupPlan& plan) {
   TopicEntry& entry = plan.current.topics.at(name);
   const std::string missing = describe_missing(entry.partitions, present);
   if (missing.empty()) return {};
+  const bool is_any_offline = !data_directories_of(store).offline.empty();
   const auto stored = plan.stored.contents.topics.find(name);
   const bool is_stored = stored != plan.stored.contents.topics.end();
   const auto count = static_cast<std::int32_t>(present.size());
@@ -105,7 +111,8 @@ Status plan_missing(const TopicOptions& options, const std::string& name,
     log_event(Level::kWarn, "partitions_missing", name, text("{}; they are offline", missing));
     return {};
   }
-  if (!has_loss && !is_stored && entry.adopted && is_interrupted_creation(options, present)) {
+  if (!has_loss && !is_stored && entry.adopted &&
+      is_interrupted_creation(options, store, present)) {
     plan.to_add[name] = entry;
     plan.current.creating[name] = std::exchange(entry.partitions, 0);
     return {};
@@ -157,13 +164,15 @@ void log_notes(const std::vector<CatalogNote>& notes) {
 }  // namespace
 
 Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store) {
-  FileSystem& files = options.io->files();
+  const std::shared_ptr<FileSystem> cached = with_journal_cache(options.io->files());
+  FileSystem& files = *cached;
   const DataDirectories directories = data_directories_of(store);
   if (directories.online.empty())
     return make_error(ErrorCode::kIo, "all data directories are offline");
   StartupPlan plan;
   ONCELOG_TRY_ASSIGN(plan.stored, load_topic_copies(files, options.data_dirs, directories.offline));
   CatalogSources sources{plan.stored.contents, directories.online, options.metadata_dir};
+  sources.journaled = unreplayed_logs_of(store);
   if (std::ranges::count(directories.offline, options.metadata_dir) > 0 &&
       !read_cluster_metadata(files, options.metadata_dir).ok()) {
     sources.metadata_dir.clear();
@@ -210,8 +219,8 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
     keep_until_configured(name, entry, options.defaults, cleaned);
     fit_kept_settings(entry, defaults);
     if (before.history.empty() || origin_of(entry) != before) revise_now(options, entry);
-    ONCELOG_TRY(plan_missing(options, name, present[name], !directories.offline.empty(),
-                             with_losses.contains(name), plan));
+    ONCELOG_TRY(
+        plan_missing(options, store, name, present[name], with_losses.contains(name), plan));
   }
   std::erase_if(plan.current.topics,
                 [](const auto& topic) { return topic.second.partitions == 0; });

@@ -2,11 +2,13 @@
 #include "tools/common/metadata/stored_topic_config.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "oncelog/journal_view.h"
 #include "oncelog/log_settings.h"
 
 #include "tools/common/metadata/broker_synonyms.h"
@@ -23,7 +25,9 @@ struct PartitionSettings {
 };
 
 Result<PartitionSettings> read_partition_settings(FileSystem& files,
-                                                  const std::vector<std::string>& directories) {
+                                                  const std::vector<std::string>& directories,
+                                                  const JournaledLogs& journaled) {
+  const std::shared_ptr<FileSystem> cached = with_journal_cache(files);
   PartitionSettings found;
   for (const std::string& path : directories) {
     const Result<std::optional<LogSettings>> read = read_log_settings(files, path);
@@ -33,7 +37,7 @@ Result<PartitionSettings> read_partition_settings(FileSystem& files,
     } else if (*read) {
       found.stored.push_back(**read);
     } else if (!found.has_unstored) {
-      const Result<bool> is_written = was_ever_written(files, path);
+      const Result<bool> is_written = was_ever_written(*cached, path, journaled);
       found.has_unstored = !is_written.ok() || *is_written;
     }
   }
@@ -210,7 +214,8 @@ Status reconcile_settings(FileSystem& files, TopicCatalog& catalog, const std::s
   if (directories.empty()) return {};
   TopicEntry& entry = catalog.topics.at(topic);
   const bool is_listed = !catalog.unlisted.contains(topic);
-  ONCELOG_TRY_ASSIGN(const PartitionSettings logs, read_partition_settings(files, directories));
+  ONCELOG_TRY_ASSIGN(const PartitionSettings logs,
+                     read_partition_settings(files, directories, catalog.journaled));
   if (!logs.unreadable.ok())
     catalog.notes.push_back({"settings_ignored", topic, to_string(logs.unreadable.error())});
   const SettingsOrigin latest = is_listed ? latest_of_topic(entry, logs.stored) : origin_of(entry);

@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
 
+#include "oncelog/journal_view.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/partition_files.h"
 
@@ -17,6 +19,7 @@
 #include "tools/common/metadata/stored_topic_config.h"
 #include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
+#include "txn/internal/many_logs.h"
 
 namespace oncelog::tools {
 namespace {
@@ -57,10 +60,23 @@ bool is_coordinator_state(const std::string& topic) {
   return topic == "__consumer_offsets" || topic == "__transaction_state";
 }
 
+Result<std::vector<PartitionFile>> list_topic_segments(FileSystem& files, const std::string& path,
+                                                       const JournaledLogs& journaled) {
+  const std::optional<TopicPartition> name = parse_partition_name(path.substr(path.rfind('/') + 1));
+  if (journaled && name && !journaled->contains(*name)) return list_stored_segments(files, path);
+  return list_partition_files(files, path, PartitionFileKind::kLog);
+}
+
 class CatalogBuilder {
  public:
-  CatalogBuilder(FileSystem& files, std::vector<std::string> data_dirs, TopicFile stored)
-      : files_(files), data_dirs_(std::move(data_dirs)), catalog_{std::move(stored), {}} {}
+  CatalogBuilder(FileSystem& files, std::vector<std::string> data_dirs, TopicFile stored,
+                 JournaledLogs journaled = {})
+      : cached_files_(with_journal_cache(files)),
+        files_(*cached_files_),
+        data_dirs_(std::move(data_dirs)),
+        catalog_{std::move(stored), {}} {
+    catalog_.journaled = std::move(journaled);
+  }
 
   Result<TopicCatalog> build(const std::optional<ClusterMetadata>& cluster,
                              const std::vector<TopicPartition>& logs) && {
@@ -300,7 +316,8 @@ class CatalogBuilder {
       if (partition < count || !is_unfinished(name, partition)) continue;
       bool may_be_written = offline_.contains({name, partition});
       if (!may_be_written) {
-        ONCELOG_TRY_ASSIGN(may_be_written, was_ever_written(files_, path_of(name, partition)));
+        ONCELOG_TRY_ASSIGN(may_be_written,
+                           was_ever_written(files_, path_of(name, partition), catalog_.journaled));
       }
       if (may_be_written) catalog_.creating.erase(name);
     }
@@ -314,7 +331,7 @@ class CatalogBuilder {
     const bool is_next = partition == entry.partitions;
     if (!is_next) {
       const auto segments =
-          list_partition_files(files_, path_of(name, partition), PartitionFileKind::kLog);
+          list_topic_segments(files_, path_of(name, partition), catalog_.journaled);
       if (segments.ok() && segments->empty()) return "it contains no segment";
     }
     if (entry.adopted) {
@@ -351,6 +368,7 @@ class CatalogBuilder {
     if (entry.partitions == 0) catalog_.topics.erase(name);
   }
 
+  const std::shared_ptr<FileSystem> cached_files_;
   FileSystem& files_;
   const std::vector<std::string> data_dirs_;
   TopicCatalog catalog_;
@@ -385,13 +403,15 @@ Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& da
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, CatalogSources sources) {
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
                      read_named_metadata(files, sources.metadata_dir));
-  return CatalogBuilder(files, std::move(sources.data_dirs), std::move(sources.stored))
+  return CatalogBuilder(files, std::move(sources.data_dirs), std::move(sources.stored),
+                        std::move(sources.journaled))
       .build(cluster, sources.logs);
 }
 
-Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir) {
+Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir,
+                              const JournaledLogs& journaled) {
   ONCELOG_TRY_ASSIGN(const std::vector<PartitionFile> segments,
-                     list_partition_files(files, partition_dir, PartitionFileKind::kLog));
+                     list_topic_segments(files, partition_dir, journaled));
   return std::ranges::any_of(segments, [](const PartitionFile& segment) {
     return segment.size > 0 || segment.base_offset > 0;
   });

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,6 +31,10 @@ struct StrayPartition {
   std::string data_dir = {};
 };
 
+/// The logs that may have records which are only in a journal, as an open store knows them. No
+/// journal is read for the others. nullopt: any log may.
+using JournaledLogs = std::optional<std::set<TopicPartition>>;
+
 /// The contents that oncelog.topics should have now. Topics with `deleting` no longer exist, and
 /// not every partition of a topic need have a directory.
 struct TopicCatalog : TopicFile {
@@ -40,6 +45,7 @@ struct TopicCatalog : TopicFile {
   /// By topic, the partition directories whose settings may be later than its entry. Call
   /// `reconcile_settings` before acting on the configuration of a listed topic.
   std::map<std::string, std::vector<std::string>> unread_settings = {};
+  JournaledLogs journaled = {};  ///< as in `CatalogSources`
 };
 
 /// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`. `logs` are those of an open
@@ -54,11 +60,14 @@ struct CatalogSources {
   std::vector<std::string> data_dirs;  ///< those that can be listed; at least one
   std::string metadata_dir = {};       ///< must have Kafka's metadata log, unless it is empty
   std::vector<TopicPartition> logs = {};
+  JournaledLogs journaled = {};
 };
 /// The same for a broker with any number of data directories.
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, CatalogSources sources);
 
-/// Whether any segment file in a partition directory has a batch or a base offset above 0.
-Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir);
+/// Whether any segment file in a partition directory has a batch or a base offset above 0. For
+/// several partitions, `files` should come from `with_journal_cache`.
+Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir,
+                              const JournaledLogs& journaled);
 
 }  // namespace oncelog::tools
