@@ -32,9 +32,9 @@ std::vector<std::uint32_t> counted_calls() {
   return calls;
 }
 
-bool report_calls_to_tracer() {
+bool report_calls_to_tracer(const std::vector<std::uint32_t>& calls) {
   std::vector<sock_filter> code = {{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)}};
-  for (const std::uint32_t call : counted_calls()) {
+  for (const std::uint32_t call : calls) {
     code.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 1, call});
     code.push_back({BPF_RET | BPF_K, 0, 0, SECCOMP_RET_TRACE});
   }
@@ -106,8 +106,15 @@ void next_count() {
 }
 
 void begin_count() {
-  static const bool is_reporting = report_calls_to_tracer();
+  static const bool is_reporting = report_calls_to_tracer(counted_calls());
   if (!is_reporting) ::_exit(kSandboxSkipped);
+  ::raise(SIGUSR1);
+}
+
+void begin_flush_count() {
+  // The library calls pwritev2 only with RWF_DSYNC.
+  if (!report_calls_to_tracer({SYS_fsync, SYS_fdatasync, SYS_syncfs, SYS_pwritev2}))
+    ::_exit(kSandboxSkipped);
   ::raise(SIGUSR1);
 }
 

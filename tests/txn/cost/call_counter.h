@@ -15,6 +15,9 @@ std::optional<std::vector<std::size_t>> count_file_calls(const std::function<boo
 
 /// Ends the previous count, if there is one. Call it only in the `body`.
 void begin_count();
+/// In place of `begin_count`, once: counts only flushes, also those of a program that the `body`
+/// executes in its own process.
+void begin_flush_count();
 
 /// As `count_file_calls`, for all calls of the `body`'s own thread. It installs no seccomp filter,
 /// which would change them. Each count includes the calls of one `next_count`.
