@@ -136,9 +136,9 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
     if (header.base_offset >= scan.end) return Stop::kScanEnd;
     // A batch that extends past the end for the isolation level is withheld as a whole.
     if (header.next_offset() > end()) return Stop::kBound;
-    ONCELOG_TRY(check_trusted_commit(*file, *batch, scan));
-    scan.next = header.next_offset();
     const bool is_visible = !header.is_control() && !is_aborted(header);
+    if (is_visible) ONCELOG_TRY(confirm_commit(header, scan));
+    scan.next = header.next_offset();
     ONCELOG_TRY_ASSIGN(const bool more, visit({header, batch->bytes, is_visible}));
     if (!more) return Stop::kVisitor;
     if (scan.next >= scan.end && scan.end < end()) return Stop::kScanEnd;
@@ -152,26 +152,55 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
   return Stop::kSegmentEnd;
 }
 
-/// The load has skipped the segments without a transaction index. If one has lost that file, the
-/// read must not end as if it had returned only committed records.
-Status OfflineReader::check_trusted_commit(const File& file, const ScannedBatch& batch,
-                                           Scan& scan) const {
-  const BatchHeader& header = batch.header;
-  if (header.base_offset >= loaded_.log.report.trusted_end || !header.is_transactional() ||
-      header.record_count == 0 || isolation_ != Isolation::kReadCommitted)
+/// The load has skipped the segments without a transaction index, but one may have lost that file.
+/// So before a transaction's batch is returned from there, this reads ahead to its marker.
+Status OfflineReader::confirm_commit(const BatchHeader& header, Scan& scan) const {
+  const Offset trusted_end = loaded_.log.report.trusted_end;
+  if (header.base_offset >= trusted_end || !header.is_transactional() ||
+      isolation_ != Isolation::kReadCommitted)
     return {};
+  if (!scan.ahead) {
+    ONCELOG_TRY_ASSIGN(
+        LogWalk walk,
+        start_walk(files_, loaded_.log, {.from = header.base_offset, .chunk_bytes = 64 << 10}));
+    scan.ahead.emplace(std::move(walk));
+  }
+  const auto is_confirmed = [&] {
+    const auto open = scan.unconfirmed.find(header.producer_id);
+    return scan.ahead_end > header.base_offset &&
+           (open == scan.unconfirmed.end() || open->second > header.base_offset);
+  };
+  while (scan.ahead_end < trusted_end && !is_confirmed()) {
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scan.ahead->next());
+    if (const auto& invalid = scan.ahead->invalid_batch()) {
+      return make_error(ErrorCode::kDamaged, invalid->what)
+          .at(scan.ahead->file().path, invalid->position)
+          .with_offset(invalid->expected_offset);
+    }
+    scan.ahead_end = batch ? batch->header.next_offset() : trusted_end;
+    if (batch) ONCELOG_TRY(pass_ahead(*batch, scan.ahead->file().path, scan));
+  }
+  return {};
+}
+
+Status OfflineReader::pass_ahead(const ScannedBatch& batch, const std::string& path,
+                                 Scan& scan) const {
+  const BatchHeader& header = batch.header;
+  if (!header.is_transactional()) return {};
   if (!header.is_control()) {
-    if (!is_aborted(header)) scan.unconfirmed.insert(header.producer_id);
+    if (header.record_count > 0 && !is_aborted(header))
+      scan.unconfirmed.try_emplace(header.producer_id, header.base_offset);
     return {};
   }
   if (scan.unconfirmed.erase(header.producer_id) == 0) return {};
   const Result<std::optional<EndTxnMarker>> marker = marker_of(batch);
   if (!marker.ok() || !*marker || (*marker)->type != ControlType::kAbort) return {};
   return make_error(ErrorCode::kDamaged,
-                    "the segment's .txnindex is missing or empty, so aborted records of producer " +
+                    "the segment's .txnindex is missing or empty, and lacks this abort of "
+                    "producer " +
                         std::to_string(header.producer_id) +
-                        " were read as committed; a repair rebuilds the file")
-      .at(file.path(), batch.position)
+                        "; `oncelog recover` rebuilds the file")
+      .at(path, batch.position)
       .with_offset(header.base_offset);
 }
 

@@ -3,10 +3,11 @@
 
 #include <cstdint>
 #include <map>
-#include <unordered_set>
+#include <unordered_map>
 
 #include "oncelog/inspect.h"
 
+#include "storage/segment/log_walk.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/log/read/record_selection.h"
 #include "txn/offline/offline_state.h"
@@ -27,9 +28,11 @@ class OfflineReader final : public BatchSource {
   struct Scan {
     Offset next = 0;
     Offset end = 0;
-    std::int64_t bytes = 0;  ///< of the batches that it has passed
-    /// The producers of the transactions whose records it has returned and whose marker is to come.
-    std::unordered_set<ProducerId> unconfirmed = {};
+    std::int64_t bytes = 0;             ///< of the batches that it has passed
+    std::optional<LogWalk> ahead = {};  ///< see `confirm_commit`
+    Offset ahead_end = 0;               ///< of the batches that `ahead` has passed
+    /// By producer, the first visible batch that `ahead` has passed since the producer's marker.
+    std::unordered_map<ProducerId, Offset> unconfirmed = {};
   };
   enum class Stop : std::uint8_t {
     kSegmentEnd,
@@ -40,7 +43,8 @@ class OfflineReader final : public BatchSource {
   Status load_aborted(Offset from);
   Result<Stop> read_segment(const LoadedSegment& segment, Scan& scan, const VisitBatch& visit);
   Status check_nothing_lost(Offset next, Offset to = kUnlimited) const;
-  Status check_trusted_commit(const File& file, const ScannedBatch& batch, Scan& scan) const;
+  Status confirm_commit(const BatchHeader& header, Scan& scan) const;
+  Status pass_ahead(const ScannedBatch& batch, const std::string& path, Scan& scan) const;
   bool is_aborted(const BatchHeader& header) const;
 
   FileSystem& files_;

@@ -228,7 +228,7 @@ TEST(TrustedSegments, AReadFailsAtACorruptBatchInASkippedSegment) {
   EXPECT_ERROR(ErrorCode::kDamaged, log.read({}, [](const RecordView&) { return true; }));
 }
 
-TEST(TrustedSegments, AReadFailsAtAnAbortWhoseTransactionIndexIsLost) {
+TEST(TrustedSegments, AReadFailsBeforeTheRecordsOfAnAbortWhoseIndexIsLost) {
   KafkaPartition partition;
   must_append(partition.log(), make_batch({7, 0, 0, 1, true}));
   must_append(partition.log(), make_marker(7, 0, ControlType::kAbort), as_coordinator());
@@ -238,8 +238,11 @@ TEST(TrustedSegments, AReadFailsAtAnAbortWhoseTransactionIndexIsLost) {
 
   const RecordReadOptions committed{.isolation = Isolation::kReadCommitted};
   EXPECT_EQ(records_text(partition.reader().open(), committed), "2 next 3\n");
-  EXPECT_ERROR(ErrorCode::kDamaged, partition.reader().open(kTrusting).read(
-                                        committed, [](const RecordView&) { return true; }));
+  int visited = 0;
+  EXPECT_ERROR(ErrorCode::kDamaged,
+               partition.reader().open(kTrusting).read(
+                   committed, [&](const RecordView&) { return ++visited > 0; }));
+  EXPECT_EQ(visited, 0);
 }
 
 }  // namespace
