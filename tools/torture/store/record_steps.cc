@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/torture/store/history.h"
 #include "tools/torture/store/records.h"
 #include "tools/torture/store/steps.h"
 
@@ -216,9 +217,11 @@ void append_conditionally(Node& node, std::size_t log, sim::Random& random) {
   node.drain();
   if (!node.can_append(log)) return;
   const LogOffsets offsets = node.handle(log).offsets();
+  // The last stable offset does not show an open transaction if all records are deleted.
+  const Offset stable = History(node.incarnation(log)).last_stable(0, offsets.log_end);
   // A coordinator or a `Producer` can append to the other logs at any time.
-  const bool is_sole_writer = log >= node.swarm.transactional_logs &&
-                              offsets.last_stable == offsets.log_end && !node.is_disturbed();
+  const bool is_sole_writer = log >= node.swarm.transactional_logs && !node.is_disturbed() &&
+                              std::min(stable, offsets.last_stable) == offsets.log_end;
   Offset end = offsets.log_end;
   for (std::uint64_t left = 1 + random.below(4); left > 0 && node.can_append(log); --left) {
     const bool blocks = random.percent(20);
