@@ -125,6 +125,17 @@ TEST_F(ProduceBatches, EndAtNineTenthsOfTheSmallestLimit) {
   }
 }
 
+TEST_F(ProduceBatches, FollowTheLimitOfABrokersTopic) {
+  put("input", numbered_lines(500));
+  run("produce own/t-0 <lines");
+  put("own/oncelog.topics", R"({"version":1,"topics":[{"name":"t","partitions":1,"config":)"
+                            R"({"max.message.bytes":"10000"}}]})");
+
+  run("produce own/t-0 <input");
+
+  EXPECT_LE(std::ranges::max(of_batches("own/t-0", "sizeInBytes")), 9000);
+}
+
 TEST_F(ProduceBatches, ARecordAboveNineTenthsGetsABatchOfItsOwn) {
   put("input", text("a\n{}\nb\n", std::string(9500, 'x')));
 

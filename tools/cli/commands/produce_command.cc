@@ -40,7 +40,8 @@ struct ProduceArguments : WriteFlags {
   bool transaction = false;
   bool abort = false;
   bool force = false;
-  bool requires_keys = false;  ///< from the topic's configuration
+  bool requires_keys = false;                ///< from the topic's configuration
+  std::int64_t topic_bytes_max = INT32_MAX;  ///< likewise
   std::optional<std::int64_t> producer_id;
   std::int64_t producer_epoch = 0;
 
@@ -87,7 +88,8 @@ Result<RecordBatchOptions> first_batch_options(const Log& log, const ProduceArgu
 Result<LineAppenderOptions> appender_options(const Log& log, const ProduceArguments& options) {
   LineAppenderOptions appender{.format = options.format(),
                                .key_separator = unescape_separator(options.key_separator),
-                               .batch_records_max = options.batch_records};
+                               .batch_records_max = options.batch_records,
+                               .topic_bytes_max = options.topic_bytes_max};
   ONCELOG_TRY_ASSIGN(appender.batch, first_batch_options(log, options));
   if (options.requires_keys || log.options().cleanup_compact)
     appender.missing_key_advice = options.missing_key_advice();
@@ -109,8 +111,8 @@ Status refuse_stray_partition(FileSystem& files, const PartitionPlace& place,
 }
 
 /// Returns whether the topic is known to be compacted, and warns if it lacks this partition.
-/// Refuses settings for one partition of a broker's topic.
-Result<bool> check_produced_topic(const ProduceArguments& options) {
+/// Refuses settings for one partition of a broker's topic. Sets `options.topic_bytes_max`.
+Result<bool> check_produced_topic(ProduceArguments& options) {
   const std::string& directory = options.directory;
   const auto io = system_io();
   const auto place = partition_place(directory);
@@ -121,6 +123,9 @@ Result<bool> check_produced_topic(const ProduceArguments& options) {
   if (!catalog->topics.contains(place->name.topic)) return false;
   ONCELOG_TRY(reconcile_settings((*io)->files(), *catalog, place->name.topic));
   const TopicEntry& topic = catalog->topics.at(place->name.topic);
+  const LogOptions limits = library_options_of(topic.config);
+  if (topic.config.contains("max.message.bytes") || topic.config.contains("segment.bytes"))
+    options.topic_bytes_max = std::min(limits.message_bytes_max, limits.segment_bytes);
   if (!topic.adopted && place->name.partition >= topic.partitions) {
     print_error(text("topic {} has {}, so a broker may ignore partition {}", place->name.topic,
                      count_text(topic.partitions, "partition"), place->name.partition));

@@ -23,10 +23,10 @@ constexpr std::size_t kJsonBytesPerByteMax = 8;
 
 /// The last tenth is for a codec that expands its input. The decoding limits of the log and of a
 /// reader with default options matter only if they are below the other two.
-std::size_t produce_batch_bytes_max(const LogOptions& log) {
+std::size_t produce_batch_bytes_max(const LogOptions& log, std::int64_t topic_bytes_max) {
   const std::int64_t limit =
       std::min({log.message_bytes_max, log.segment_bytes, log.decompressed_bytes_max,
-                DecompressLimits().batch_bytes_max});
+                DecompressLimits().batch_bytes_max, topic_bytes_max});
   return static_cast<std::size_t>(limit * 9 / 10);
 }
 
@@ -59,7 +59,7 @@ LineAppender::LineAppender(int input_fd, Log& log, Io& io, LineAppenderOptions o
       clock_(io.clock()),
       has_threads_(io.has_threads()),
       options_(std::move(options)),
-      batch_bytes_max_(produce_batch_bytes_max(log.options())),
+      batch_bytes_max_(produce_batch_bytes_max(log.options(), options_.topic_bytes_max)),
       lines_(input_fd, input_line_bytes_max(log.options(), options_.format),
              [this] { return end_batch_if_input_is_idle(); }),
       parser_(lines_, clock_, options_.format, options_.key_separator),

@@ -27,6 +27,8 @@ struct LineAppenderOptions {
   /// Of the first batch. Later ones continue its sequences.
   RecordBatchOptions batch = {};
   std::int64_t batch_records_max = kProduceBatchRecordsMax;
+  /// The limit of a broker's topic, which the log's own settings may lack.
+  std::int64_t topic_bytes_max = INT32_MAX;
   /// If set, a line without a key is an error, and this advice ends its message.
   std::optional<std::string> missing_key_advice = {};
 };
