@@ -363,6 +363,15 @@ TEST_F(KilledCreation, IsKeptIfTheReplayRestoredARecord) {
   EXPECT_TRUE(plan_startup(options(), machine_.store()).value().current.creating.empty());
 }
 
+TEST_F(KilledCreation, IsKeptIfTheReplaySetARecordAside) {
+  kill_with_record_in({"new", 3});
+  ASSERT_OK(machine_.io().files().unlink("/data/new-3/partition.metadata"));
+  ASSERT_OK(machine_.io().files().sync_directory("/data/new-3"));
+  ASSERT_OK(machine_.start({"/data"}));
+
+  EXPECT_TRUE(plan_startup(options(), machine_.store()).value().current.creating.empty());
+}
+
 TEST_F(KilledCreation, IsKeptIfARecordIsStillOnlyInTheJournal) {
   kill_with_record_in({"new", 3});
   ASSERT_OK(

@@ -13,6 +13,7 @@
 #include "oncelog/journal_view.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/partition_files.h"
+#include "oncelog/recorded_loss.h"
 
 #include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/metadata/metadata_record.h"
@@ -318,6 +319,11 @@ class CatalogBuilder {
       if (!may_be_written) {
         ONCELOG_TRY_ASSIGN(may_be_written,
                            was_ever_written(files_, path_of(name, partition), catalog_.journaled));
+      }
+      if (!may_be_written) {  // the replay may have set its records aside in its directory
+        ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                           list_recorded_losses(files_, path_of(name, partition)));
+        may_be_written = !losses.empty();
       }
       if (may_be_written) catalog_.creating.erase(name);
     }
