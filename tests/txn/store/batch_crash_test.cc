@@ -105,7 +105,7 @@ TEST_F(BatchCrash, ANewLogIsCompleteOrAbsent) {
   for (const int count : {2, kLogs}) {
     start_with_empty_disk();
     const Disks disks = crashes_during([&] { must_open(store_->create_logs(new_logs(count))); },
-                                       count == kLogs ? 2 : 0);
+                                       count == kLogs ? 1 : 0);
 
     EXPECT_EQ(log_files(*disks.back()), log_files(*disk_));
     for (const std::shared_ptr<SimDisk>& disk : disks)

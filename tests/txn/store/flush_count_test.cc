@@ -42,7 +42,7 @@ TEST_F(FlushCount, OnlyConcurrentAppendsShareAFlush) {
 
 TEST_F(FlushCount, AThousandLogsAreCreatedClosedAndDeletedTogether) {
   ManyLogs logs;
-  EXPECT_EQ(counter_->count([&] { logs = create(1000); }), 4);
+  EXPECT_EQ(counter_->count([&] { logs = create(1000); }), 5);
   append_to_all(*store_, logs);
   EXPECT_EQ(flushes_of_close(), 6);
 

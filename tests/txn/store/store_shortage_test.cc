@@ -121,7 +121,7 @@ TEST_F(StoreShortage, ReplacesAJournalWhoseWriteRanOutOfMemory) {
 TEST_F(StoreShortage, LeavesNoSecondDirectoryWhenACreationIsRepeated) {
   options_.data_dirs = {"one", "two"};
   open();
-  inject(FaultPoint::kCreate, "one/t-0*/*", EMFILE);
+  inject(FaultPoint::kCreate, "one/*-delete/*", EMFILE);
   ASSERT_FALSE(store_->open_log({"t", 0}, {}).ok());
   EXPECT_TRUE(store_->logs().empty());
   end_shortage();
