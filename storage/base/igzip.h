@@ -7,7 +7,7 @@
 #include <optional>
 #include <span>
 
-struct inflate_state;
+struct inflate_state;  // NOLINT(readability-identifier-naming): ISA-L declares it
 
 namespace oncelog {
 

@@ -32,7 +32,7 @@ class ThreadLoan {
   ~ThreadLoan() {
     Slot& own = slot();
     if (own.has_ended || own.kept != nullptr || !object_->is_worth_keeping()) return;
-    thread_local const Cleanup cleanup;
+    thread_local const Cleanup cleanup{};
     own.kept = object_.release();
   }
 
@@ -45,6 +45,9 @@ class ThreadLoan {
     bool has_ended = false;
   };
   struct Cleanup {
+    Cleanup() = default;
+    Cleanup(const Cleanup&) = delete;
+    Cleanup& operator=(const Cleanup&) = delete;
     ~Cleanup() {
       slot().has_ended = true;
       delete std::exchange(slot().kept, nullptr);

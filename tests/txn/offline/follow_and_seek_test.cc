@@ -30,7 +30,8 @@ struct FollowedLog {
   /// Record `i` has the timestamp kNow + 10 * i.
   void fill(int batches) {
     for (int i = 0; i < batches; ++i)
-      must_append(*log, make_batch({.timestamp = kNow + 10 * i, .value = std::string(2000, 'v')}));
+      must_append(*log, make_batch({.timestamp = kNow + TimestampMs{10} * i,
+                                    .value = std::string(2000, 'v')}));
   }
 
   std::shared_ptr<SimDisk> disk = std::make_shared<SimDisk>();

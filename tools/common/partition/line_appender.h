@@ -57,6 +57,7 @@ class LineAppender {
   LineAppender(int input_fd, Log& log, Io& io, LineAppenderOptions options);
   LineAppender(const LineAppender&) = delete;
   LineAppender& operator=(const LineAppender&) = delete;
+  ~LineAppender() = default;
 
   /// Appends all input. Stores the records before an invalid line, so that a retry can start there.
   ///
