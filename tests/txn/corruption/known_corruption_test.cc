@@ -184,6 +184,32 @@ TEST_P(BatchMovedDown, IsWithheldAfterATruncationHasFailed) {
   EXPECT_ERROR(ErrorCode::kBusy, fetch(request_));
 }
 
+/// The parameters are the batch's offset, whether the index lists it, and whether to fetch ranges.
+class BatchMovedUp : public CorruptLog,
+                     public ::testing::WithParamInterface<std::tuple<Offset, bool, bool>> {};
+INSTANTIATE_TEST_SUITE_P(Places, BatchMovedUp,
+                         ::testing::Combine(::testing::Values(0, 2), ::testing::Bool(),
+                                            ::testing::Bool()));
+
+TEST_P(BatchMovedUp, IsFoundByAFetchAtItsNewOffset) {
+  const auto [offset, is_indexed, wants_ranges] = GetParam();
+  options_.index_interval_bytes = is_indexed ? 0 : 4096;
+  create();
+  for (const Offset stored : {0, 2, 4})
+    must_append(*log_, numbered(make_keyed({{"a", "v"}}), stored, 1), as_replica(1));
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(log_->flush());
+  stop();
+  flip(0, offset, kLowOffsetBit);
+  ASSERT_OK(start());
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = offset + 1,
+                                           .bytes_max = 1,
+                                           .file_ranges_only = wants_ranges,
+                                           .range_check = RangeCheck::kNever,
+                                           .verify_epochs = true}));
+}
+
 TEST_F(CorruptLog, ATimestampLookupFailsOnceABatchIsKnownToHaveMovedWithinAGap) {
   fill_with_gaps();
   flip(0, 0, kLowOffsetBit);

@@ -79,11 +79,15 @@ Result<BatchLocator::Found> BatchLocator::scan(std::int64_t begin, Offset offset
                                  .headers_only = !verify_,
                                  .chunk_bytes = kLocatorChunkBytes});
   while (true) {
+    const Offset previous_end = scanner.next_offset();
     ONCELOG_TRY_ASSIGN(const Step step, next(scanner));
     if (!step.batch) return Found{{}, step.corruption};
     const BatchHeader& header = step.batch->header;
-    if (header.last_offset() >= offset)
-      return Found{{step.batch->position, header.base_offset}, {}};
+    if (header.last_offset() < offset) continue;
+    const std::int64_t position = step.batch->position;
+    const bool knows_previous = position > begin || position == 0;
+    return Found{{position, header.base_offset, knows_previous ? previous_end : header.base_offset},
+                 {}};
   }
 }
 

@@ -27,6 +27,7 @@ class BatchLocator {
   struct Location {
     std::int64_t position = -1;  ///< -1: no batch of this segment reaches the offset
     Offset base_offset = 0;
+    Offset previous_end = 0;  ///< of the batch before it; `base_offset` if that was not read
   };
 
   /// Considers the first `size` bytes. Without `verify`, reads only the headers.

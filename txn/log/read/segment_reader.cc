@@ -101,9 +101,8 @@ SegmentReader::ByteSpan SegmentReader::expected_reads(std::optional<std::int64_t
   const std::int64_t lead = index.range_of(request_.offset).last.value_or(size_) - first;
   span.bytes +=
       std::clamp<std::int64_t>(lead + kHeaderChunkBytes - kLeadBytesMax, 0, kLookBackBytesMax);
-  const bool checks_offsets = request_.range_check != RangeCheck::kNever;
   const std::int64_t back =
-      first - BatchLocator::first_hint(index, request_.offset, checks_offsets).position;
+      first - BatchLocator::first_hint(index, request_.offset, checks_offsets()).position;
   return back <= kLookBackBytesMax ? ByteSpan{first - back, span.bytes + back} : span;
 }
 
@@ -114,10 +113,17 @@ bool SegmentReader::checks_residency(std::optional<std::int64_t> begin) const {
   return room() >= kLargeBytes && size_ - first_position(begin) >= kLargeBytes;
 }
 
+/// Whether this is the wanted batch, and may have moved up to the requested offset. Only the batch
+/// before it shows that gap.
+bool SegmentReader::needs_previous_batch(const BatchHeader& header) const {
+  return request_.verify_epochs && header.last_offset() >= request_.offset &&
+         segment_.unconfirmed_summary().has_value();
+}
+
 /// Whether an offset gap precedes a batch of the page, starting with that at index `first`, or the
 /// batch that ended the page. A lowered base offset can leave a gap only after its batch.
 bool SegmentReader::has_gap_from(std::size_t first) const {
-  Offset next = std::max(request_.offset, segment_.base_offset());
+  Offset next = std::min(std::max(request_.offset, segment_.base_offset()), previous_end_);
   for (std::size_t i = first; i < page_.count(); ++i) {
     if (page_.header(i).base_offset > next) return true;
     next = page_.header(i).next_offset();
@@ -178,6 +184,7 @@ Result<SegmentRead> SegmentReader::read_batches(std::optional<std::int64_t> begi
     if (found.position < 0) return result_;
     begin = found.position;
     expected_ = found.base_offset;
+    previous_end_ = found.previous_end;
   }
   if (in_place) {
     ONCELOG_TRY_ASSIGN(const bool done, walk(*begin, *begin, false));
@@ -202,6 +209,7 @@ std::int64_t SegmentReader::skip_to_tail(std::int64_t position) const {
 Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_hint) {
   position_ = begin;
   near_ = near;
+  if (begin == 0) previous_end_ = segment_.base_offset();
   restart_buffer();
   while (position_ < size_) {
     if (page_.count() > 0 && room() < kHeaderBytes) {
@@ -220,9 +228,10 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
     }
     const BatchHeader& header = batch ? batch->header() : partial;
     // Before the wanted offset, a gap may also come from a corrupt header that was skipped.
-    const bool is_bad_hint = is_hint && page_.count() == 0 && position_ > 0 &&
-                             (position_ == begin || verifies()) &&
-                             header.base_offset > request_.offset;
+    const bool is_bad_hint =
+        is_hint && page_.count() == 0 && position_ > 0 &&
+        (((position_ == begin || verifies()) && header.base_offset > request_.offset) ||
+         (position_ == begin && needs_previous_batch(header)));
     switch (is_bad_hint ? Action::kFallBack : classify(header)) {
       case Action::kFallBack:
         return false;
@@ -238,6 +247,7 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
         return true;
       case Action::kSkip:
         advance_past(header);
+        previous_end_ = expected_;
         continue;
       case Action::kAdd:
         break;
@@ -374,14 +384,14 @@ SegmentScanner SegmentReader::scanner_at(std::int64_t begin) const {
 /// `scan` would add them without a further decision. Most batches of a page pass through this loop.
 Status SegmentReader::extend_range(SegmentScanner& scanner) {
   const std::int64_t begin = scanner.position();
-  const bool checks_offsets = verifies() || request_.range_check != RangeCheck::kNever;
+  const bool checks_gaps = verifies() || checks_offsets();
   std::int64_t left = std::min(room(), range_file_end_ - begin);
   if (!verifies()) left = std::min(left, decided_end_ - begin);
   Offset expected = expected_;
   scanner.advance_in_buffer([&](const BatchHeader& header, std::span<const std::byte> buffered) {
     const std::int64_t size = header.size_bytes();
     if (size > left || is_withheld(header)) return false;
-    if (checks_offsets && header.base_offset != expected) {
+    if (checks_gaps && header.base_offset != expected) {
       const auto end = static_cast<std::size_t>(size);
       if (buffered.size() < end + sizeof(Offset) ||
           is_displaced(header, expected, load_be<Offset>(buffered, end)))

@@ -62,13 +62,14 @@ class SegmentReader {
   bool checks_residency(std::optional<std::int64_t> begin) const;
   Status decide_range_check(std::int64_t first, std::int64_t bytes);
   Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
+  bool needs_previous_batch(const BatchHeader& header) const;
   bool has_gap_from(std::size_t first) const;
   Status confirm_offsets();
   bool is_intact(const RecordBatchView& batch) const;
-  BatchLocator locator() const {
-    return {segment_, *file_, size_, verifies(),
-            verifies() || request_.range_check != RangeCheck::kNever};
+  bool checks_offsets() const {
+    return request_.verify_epochs || request_.range_check != RangeCheck::kNever;
   }
+  BatchLocator locator() const { return {segment_, *file_, size_, verifies(), checks_offsets()}; }
   void advance_past(const BatchHeader& header);
   void restart_buffer();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
@@ -102,6 +103,8 @@ class SegmentReader {
   std::shared_ptr<File> range_file_;  // has the batches that end at or before the next field
   std::int64_t range_file_end_ = 0;
   Offset unfitting_offset_ = kNoOffset;  // base offset of the batch for which the page had no room
+  // The end of the batch before the first one, if the search passed it.
+  Offset previous_end_ = std::numeric_limits<Offset>::max();
   SegmentRead result_;
   // The state of `walk`: the current batch, and the bytes buffered from there on.
   std::int64_t position_ = 0;  // in the file
