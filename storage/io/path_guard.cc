@@ -264,12 +264,15 @@ Result<std::pair<PathAt, PathAt>> PathGuard::locate_both(const std::string& firs
 
 Result<UniqueFd> PathGuard::open(const std::string& path, int flags, mode_t mode,
                                  const char* what) const {
+  // A path without links opens alike for every user, so it needs no call of geteuid.
+  if (was_root_) {
+    Result<UniqueFd> opened = open_without_links(path, flags, mode, what);
+    if (opened.ok() || (opened.error().sys_errno != ELOOP && opened.error().sys_errno != ENOSYS))
+      return opened;
+  }
   if (!is_active())
     return open_uninterrupted(path, what,
                               [&] { return ::open(path.c_str(), flags | O_CLOEXEC, mode); });
-  Result<UniqueFd> opened = open_without_links(path, flags, mode, what);
-  if (opened.ok() || (opened.error().sys_errno != ELOOP && opened.error().sys_errno != ENOSYS))
-    return opened;
   PathWalk walk(path, what, last_name_for(flags));
   ONCELOG_TRY_ASSIGN(const PathAt at, walk.run());
   return open_at(at, walk.ends_in_proc() ? flags : flags | O_NOFOLLOW, mode, path, what);

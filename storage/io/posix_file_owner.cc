@@ -45,7 +45,7 @@ std::optional<Ownership> ownership_for_new_file(const PathAt& at) {
     if (model.st_uid == 0 && parent.st_uid != 0) continue;  // left by another tool under sudo
     return Ownership{model.st_uid, model.st_gid, (model.st_mode & 0666U) | 0600U};
   }
-  if (::geteuid() != 0 || parent.st_uid == 0) return std::nullopt;
+  if (parent.st_uid == 0 || ::geteuid() != 0) return std::nullopt;
   return Ownership{parent.st_uid, parent.st_gid, (parent.st_mode & 0664U) | 0600U};
 }
 

@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -501,6 +502,34 @@ TEST_F(SystemIoTest, APipeNamedLikeAFileStopsNobody) {
   ASSERT_TRUE(file.ok());
   EXPECT_EQ(code_of((*file)->read_at(0, into)), ErrorCode::kIo);
   EXPECT_EQ((*(*io)->files().list(root_))[0].type, FileType::kOther);
+}
+
+TEST_F(SystemIoTest, AnOpenedFileIsBlockingAndIsNotADirectory) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+  FileSystem& files = (*io)->files();
+
+  for (const OpenMode mode :
+       {OpenMode::kCreate, OpenMode::kReadWrite, OpenMode::kRead, OpenMode::kReadDirect}) {
+    const auto file = files.open(path("a"), mode);
+
+    ASSERT_TRUE(file.ok());
+    EXPECT_EQ(::fcntl((*file)->native_handle(), F_GETFL) & O_NONBLOCK, 0);
+    EXPECT_EQ(files.open(root_, mode).error().sys_errno, EISDIR);
+  }
+}
+
+TEST_F(SystemIoTest, ListsADirectoryThatNeedsSeveralSystemCalls) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+  std::vector<std::string> names;
+  for (int i = 1000; i < 1500; ++i) {
+    names.push_back(std::to_string(i) + std::string(static_cast<std::size_t>(i % 250), 'n'));
+    ASSERT_TRUE((*io)->files().open(path(names.back().c_str()), OpenMode::kCreate).ok());
+  }
+
+  const auto entries = (*io)->files().list(root_);
+
+  ASSERT_TRUE(entries.ok());
+  EXPECT_TRUE(std::ranges::equal(*entries, names, {}, &DirEntry::name));
 }
 
 TEST_F(SystemIoTest, AnOpenWaitsForALeaseToBeGivenUp) {
