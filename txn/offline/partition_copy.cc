@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +19,7 @@
 #include "storage/segment/derived_file.h"
 #include "storage/segment/file_names.h"
 #include "txn/datadir/unfinished_copy.h"
+#include "txn/internal/checked_backup.h"
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
@@ -96,23 +98,18 @@ Error naming_missing(Error error, const std::vector<MissingPartition>& missing) 
   return error;
 }
 
-/// `destination` is an argument of `back_up_log`.
-template <class Destination>
-Result<PartitionCopy> copy_one_partition(Io& io, const std::string& path, Destination& destination,
-                                         const CopyOptions& options) {
-  FileSystem& files = options.source_files != nullptr ? *options.source_files : io.files();
-  ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
-  ONCELOG_TRY(require_partition_name(partition));
-  ScheduledFiles scheduled(files, IoClass::kCopy);
-  DirectorySource source(scheduled, io.clock(), partition.path, options);
-  return back_up_log(io, source, *partition.name, destination);
+FileSystem& source_files_of(Io& io, const CopyOptions& options) {
+  return options.source_files != nullptr ? *options.source_files : io.files();
 }
 
 /// Fails only if the destination cannot take any more partitions.
 Status copy_listed_partitions(Io& io, const PartitionListing& listing, DataDirCopy& data_dir,
-                              const CopyOptions& options, DataDirectoryCopy& result) {
+                              const CopyOptions& options, DataDirectoryCopy& result,
+                              std::set<std::string>& intact) {
   // An interrupted copy keeps its finished partitions, except for about this much.
   constexpr std::int64_t kWaitingBytesMax = 1 << 30;
+  JournalCache cached(source_files_of(io, options));
+  ScheduledFiles scheduled(cached, IoClass::kCopy);
   data_dir.share_syncs(listing.partitions.size());
   for (const std::string& path : listing.unreadable) {
     result.missing.push_back(
@@ -126,8 +123,10 @@ Status copy_listed_partitions(Io& io, const PartitionListing& listing, DataDirCo
       result.missing.push_back({name, make_error(destination.error().code, "not attempted")});
       continue;
     }
-    Result<PartitionCopy> copy = copy_one_partition(io, path, data_dir, options);
+    DirectorySource source(scheduled, io.clock(), path, options);
+    Result<PartitionCopy> copy = back_up_log(io, source, name, data_dir);
     if (copy.ok()) {
+      if (!copy->corruption && source.is_known_intact()) intact.insert(path);
       result.partitions.push_back(std::move(copy).value());
       if (data_dir.waiting_bytes() >= kWaitingBytesMax) ONCELOG_TRY(data_dir.place_logs());
       continue;
@@ -158,6 +157,15 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
                                                  const std::string& data_dir,
                                                  const CopyOptions& options,
                                                  const std::vector<ExpectedPartition>& expected) {
+  std::set<std::string> intact;
+  return back_up_data_directory(io, path, data_dir, options, expected, intact);
+}
+
+Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path,
+                                                 const std::string& data_dir,
+                                                 const CopyOptions& options,
+                                                 const std::vector<ExpectedPartition>& expected,
+                                                 std::set<std::string>& intact) {
   FileSystem& files = io.files();
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   Result<ListedPartitions> checkpointed = read_checkpointed_partitions(files, path);
@@ -182,10 +190,7 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   ONCELOG_TRY(check_mounted(io, absolute));
   DataDirCopy destination(files, {listing.data_dir}, absolute);
   ONCELOG_TRY(destination.begin());
-  JournalCache source_files(options.source_files != nullptr ? *options.source_files : files);
-  CopyOptions cached = options;
-  cached.source_files = &source_files;
-  Status copied = copy_listed_partitions(io, listing, destination, cached, result);
+  Status copied = copy_listed_partitions(io, listing, destination, options, result, intact);
   if (copied.ok() && !options.allows_inconsistent) copied = consistency.after_copy();
   if (copied.ok()) copied = destination.finish(result.missing);
   // With a catalog, the store has other data directories, which can hold a transaction's records.
@@ -210,7 +215,12 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
   if (!io.files().stat(destination + '/' + std::string(kLockFile)).ok())
     ONCELOG_TRY(check_mounted(io, destination));
-  return copy_one_partition(io, path, destination, options);
+  FileSystem& files = source_files_of(io, options);
+  ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
+  ONCELOG_TRY(require_partition_name(partition));
+  ScheduledFiles scheduled(files, IoClass::kCopy);
+  DirectorySource source(scheduled, io.clock(), partition.path, options);
+  return back_up_log(io, source, *partition.name, destination);
 }
 
 }  // namespace oncelog

@@ -144,6 +144,15 @@ TEST_F(CheckpointCommand, MarksOnlyThePartitionThatLostRecords) {
   EXPECT_EQ(result["partitions"].at(1)["ok"], false);
 }
 
+TEST_F(CheckpointCommand, ReportsALossBeforeAnEmptyLastSegment) {
+  append(0, testing::make_batch({}));
+  run("recover @data");
+  std::ofstream(segment("data/t-0", 5)).close();
+  std::ofstream(at("data/replication-offset-checkpoint")) << "0\n1\nt 0 5\n";
+
+  expect_failure("checkpoint @data @copy", 1, "below the checkpointed high watermark 5");
+}
+
 TEST_F(CheckpointCommand, ExpectsOnlyTheReplicasThatKafkaAssignedToTheDirectory) {
   test::copy_broker_directory(at("data"));
   std::filesystem::remove_all(at("data/payments-0"));

@@ -25,6 +25,7 @@
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
+#include "txn/internal/checked_backup.h"
 #include "txn/internal/many_logs.h"
 
 namespace oncelog::tools {
@@ -90,6 +91,17 @@ bool report_recorded_losses(FileSystem& files, const std::string& path) {
   return true;
 }
 
+/// The copy has already checked the `intact` partitions for missing or corrupt data.
+void report_losses(FileSystem& files, const PartitionListing& listing,
+                   const std::set<std::string>& intact, SourceLosses& losses) {
+  for (const std::string& path : listing.partitions) {
+    const bool is_damaged = !intact.contains(path) && report_source_loss(files, path);
+    if (report_recorded_losses(files, path) || is_damaged)
+      losses.partitions.insert(directory_name(path));
+  }
+  losses.in_journal = report_recorded_losses(files, listing.data_dir);
+}
+
 /// `serve` finishes an interrupted topic deletion at startup, which would delete the restored copy.
 Status require_no_pending_deletion(FileSystem& files, const std::string& partition,
                                    const std::string& destination) {
@@ -130,27 +142,24 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
                               "start the broker, which copies a missing replica from its leader, "
                               "or add a replica with kafka-reassign-partitions.sh"));
   const Progress progress(text("copying {}", arguments.directory));
-  for (const std::string& path : listing.partitions) {
-    const bool is_damaged = report_source_loss(*source_files, path);
-    if (report_recorded_losses(io.files(), path) || is_damaged)
-      losses.partitions.insert(directory_name(path));
-  }
-  losses.in_journal = report_recorded_losses(io.files(), listing.data_dir);
   if (!listing.is_data_dir) {
+    report_losses(*source_files, listing, {}, losses);
     const std::string& path = listing.partitions.front();
     ONCELOG_TRY(require_no_pending_deletion(io.files(), path, destination));
     ONCELOG_TRY_ASSIGN(const auto copy, copy_partition_directory(io, path, destination, options));
     return DataDirectoryCopy{{copy}, {}};
   }
   const ExpectedPartitions expected = read_expected_partitions(io.files(), listing.data_dir);
+  std::set<std::string> intact;
+  Result<DataDirectoryCopy> copy = back_up_data_directory(io, listing.data_dir, destination,
+                                                          options, expected.partitions, intact);
+  report_losses(*source_files, listing, intact, losses);
   if (!expected.status.ok()) {
     const Error& error = expected.status.error();
     print_error(text("cannot check the source for missing partitions: {}", to_string(error)));
     losses.in_metadata = exit_code_of(error) == kExitDamaged;
   }
-  ONCELOG_TRY_ASSIGN(
-      DataDirectoryCopy copy,
-      back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
+  if (!copy.ok()) return copy;
   if (report_security_fault(io.files(), listing.data_dir)) losses.in_metadata = true;
   // The copy has the broker's identity, so it can take the original's place.
   if (is_member_directory(io.files(), listing.data_dir))

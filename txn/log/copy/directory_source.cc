@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 
 #include "oncelog/forwarding_io.h"
 
 #include "index/text_files.h"
+#include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/plan/intact_batch.h"
 #include "recovery/plan/sidecar_match.h"
@@ -85,6 +87,14 @@ void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLo
   if (!log.known_corruption.ok()) return;
   log.known_corruption =
       make_error(ErrorCode::kDamaged, what).at(log.files.directory).with_offset(first);
+}
+
+bool is_intact_load(FileSystem& files, const LoadedLog& loaded,
+                    std::optional<Offset> high_watermark) {
+  const ReadableLog readable{loaded.directory, loaded.log_start, loaded.log_end,
+                             loaded.sidecar_covers};
+  return loaded.report.damage.empty() &&
+         find_committed_losses(files, readable, loaded.report, high_watermark).empty();
 }
 
 /// A segment that has changed since it was listed gets none, or `confirm` rejects it.
@@ -170,6 +180,7 @@ Result<LoadedLog> load_despite_retention(const PartitionView& view,
 
 Result<SourceLog> DirectorySource::describe() {
   ++descriptions_;
+  is_load_intact_ = false;
   // The checkpoints are read first, so that they cannot be ahead of the segments.
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files_, directory_));
   ONCELOG_TRY(require_checkpoints(partition));
@@ -222,8 +233,7 @@ Result<SourceLog> DirectorySource::describe() {
 
 /// Only the source's sidecar or journal can show that batches or segments are missing, or that an
 /// invalid last batch was durable. Fails if the copy would lack the corrupt bytes.
-Status DirectorySource::check_against_sidecar(const PartitionDirectory& partition,
-                                              SourceLog& log) const {
+Status DirectorySource::check_against_sidecar(const PartitionDirectory& partition, SourceLog& log) {
   const auto stat = files_.stat(directory_ + '/' + std::string(kSidecarFile));
   if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.status();
   if (!stat.ok() && !view_.journal().durable_end) return {};
@@ -231,6 +241,7 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   if (!loaded.ok() && loaded.error().code == ErrorCode::kNotFound) return loaded.status();
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
+  is_load_intact_ = is_intact_load(files_, *loaded, partition.checkpoints.high_watermark);
   if (loaded->may_lack_unsynced_tail && log.high_watermark > log.log_end)
     log.committed_end = log.high_watermark = log.log_end;
   if (loaded->sidecar_covers) log.committed_end.reset();

@@ -36,6 +36,9 @@ class DirectorySource final : public CopySource {
   /// kDamaged if recovery would keep or save any of the active segment's remaining bytes.
   Result<SourceLog> describe() override;
   Result<Offset> confirm(const SourceFiles& described) override;
+  /// Whether the last description loaded the log, and found no corruption and no loss below the
+  /// high watermark. A log without a sidecar is usually not loaded.
+  bool is_known_intact() const { return is_load_intact_ && view_.journal().corruption.ok(); }
 
  private:
   /// Identifies the contents of the active segment, which a truncation changes in place.
@@ -48,7 +51,7 @@ class DirectorySource final : public CopySource {
   Status add_sealed_segments(const std::vector<Offset>& bases, Offset recovery_point,
                              SourceLog& log) const;
   Status add_active_segment(Offset base_offset, Offset recovery_point, SourceLog& log);
-  Status check_against_sidecar(const PartitionDirectory& partition, SourceLog& log) const;
+  Status check_against_sidecar(const PartitionDirectory& partition, SourceLog& log);
   bool is_persistent(const Error& fault, bool in_use);
   Status read_known_end(SourceLog& log) const;
   Result<bool> is_active_unchanged(Offset base_offset, Offset first_base) const;
@@ -64,6 +67,7 @@ class DirectorySource final : public CopySource {
   Offset active_base_ = 0;
   LastBatch last_batch_;
   int descriptions_ = 0;
+  bool is_load_intact_ = false;
   std::uint64_t truncations_ = 0;  // suspected; each one invalidates all fingerprints
   Error last_fault_;
   int fault_sightings_ = 0;  // consecutive descriptions that found `last_fault_`

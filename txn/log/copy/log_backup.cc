@@ -27,6 +27,7 @@
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/manifest_file.h"
 #include "txn/log/settings/settings_file.h"
+#include "txn/shard/file_update.h"
 
 namespace oncelog {
 namespace {
@@ -78,6 +79,19 @@ Offset end_without_sidecar(const SourceLog& log) {
   return std::min(log.log_end, std::max({log.durable_end, log.log_start, first_base}));
 }
 
+/// As `apply_update`, but without temporary names or an order. No loader reads a staging directory.
+Status write_staged_update(FileSystem& files, const FileUpdate& update) {
+  for (const std::vector<FileChange>& stage : update.stages) {
+    for (const FileChange& change : stage) {
+      ONCELOG_ASSERT(!change.truncation && !change.position);
+      const std::string path = update.directory + '/' + change.name;
+      ONCELOG_TRY(change.bytes ? write_file(files, path, *change.bytes)
+                               : remove_if_exists(files, path));
+    }
+  }
+  return files.sync_directory(update.directory);
+}
+
 class LogBackup {
  public:
   LogBackup(Io& io, CopySource& source, const TopicPartition& name, const std::string& data_dir,
@@ -127,11 +141,6 @@ class LogBackup {
       ONCELOG_TRY(mark_unconfirmed(files_, staging_));
     ONCELOG_TRY(finish(log, copy));
     ONCELOG_TRY(uphold_clean_marker(log, copy));
-    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(staging_));
-    copy.segments = std::ranges::count_if(entries, [](const DirEntry& entry) {
-      const auto name = parse_file_name(entry.name);
-      return name && name->kind == FileKind::kLog;
-    });
     if (log.has_corrupt_journal) ONCELOG_TRY(record_journal_loss(*data_dir_files_, data_dir_, {}));
     ONCELOG_TRY(install(log, copy));
     if (!settings.ok() && !copy.corruption) {
@@ -215,7 +224,7 @@ class LogBackup {
   }
 
   Status finish(const SourceLog& log, PartitionCopy& copy) {
-    copy = {copy.path, log.log_start, log.log_end};
+    copy = {copy.path, log.log_start, log.log_end, std::ssize(log.files.segments)};
     LeaderEpochCache epochs = log.epochs;
     epochs.truncate_from_end(log.log_end);
     // An empty file would contradict the batches, whereas a missing one is rebuilt from them.
@@ -227,7 +236,9 @@ class LogBackup {
     const Result<FinalFiles> last = derive_final_files(files_, staging_, log);
     if (last.ok()) {
       copy.log_end = last->end;
-      return copier_.finish(*last, log.options);
+      copy.segments = std::ssize(last->sidecar.sealed) + 1;
+      ONCELOG_TRY(write_staged_update(files_, last->plan(staging_)));
+      return copier_.check(*last, log.options);
     }
     if (last.error().code != ErrorCode::kDamaged) return last.error();
     copy.corruption = last.error();

@@ -53,6 +53,14 @@ Result<bool> extend_copy(File& from, std::int64_t begin, std::int64_t end, File&
   return true;
 }
 
+/// An existing file is unlinked, because a hard link may share its contents.
+Result<std::shared_ptr<File>> create_in_place_of(FileSystem& files, const std::string& path) {
+  Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kCreateExclusive);
+  if (file.ok() || file.error().code != ErrorCode::kAlreadyExists) return file;
+  ONCELOG_TRY(remove_if_exists(files, path));
+  return files.open(path, OpenMode::kCreateExclusive);
+}
+
 /// Why recovery would not open the copy whole; empty if it would.
 std::string fault_of_copy(const RecoveryPlan& plan, Offset end) {
   if (plan.refusal) return to_string(*plan.refusal);
@@ -68,8 +76,7 @@ std::string fault_of_copy(const RecoveryPlan& plan, Offset end) {
 
 Result<bool> copy_file_contents(File& from, FileSystem& files, const std::string& path) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, from.stat());
-  ONCELOG_TRY(remove_if_exists(files, path));
-  ONCELOG_TRY_ASSIGN(const auto to, files.open(path, OpenMode::kCreateExclusive));
+  ONCELOG_TRY_ASSIGN(const auto to, create_in_place_of(files, path));
   ONCELOG_TRY_ASSIGN(const bool is_whole, extend_copy(from, 0, stat.size, *to, true, nullptr));
   ONCELOG_TRY(to->close());
   return is_whole;
@@ -127,8 +134,13 @@ Result<std::vector<SegmentFault>> LogCopier::verify(const SourceFiles& source) {
 }
 
 Status LogCopier::finish(const FinalFiles& last, const RecoverOptions& options) {
-  ONCELOG_ASSERT(is_complete_ && last.indexes != nullptr);
+  ONCELOG_ASSERT(last.indexes != nullptr);
   ONCELOG_TRY(last.write(files_, directory_));
+  return check(last, options);
+}
+
+Status LogCopier::check(const FinalFiles& last, const RecoverOptions& options) {
+  ONCELOG_ASSERT(is_complete_);
   // With the sidecar, recovery reads about one batch header per segment.
   CheckpointedState checkpoints;
   checkpoints.recovery_point = last.end;

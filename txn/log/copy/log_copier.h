@@ -47,9 +47,11 @@ class LogCopier {
   /// Compares the copies that the last pass completed with their summaries, except for the parts
   /// that earlier calls have verified. The faults have the source's paths.
   Result<std::vector<SegmentFault>> verify(const SourceFiles& source);
-  /// Writes the derived files, makes all names durable, and checks that recovery would open the
-  /// whole copy; kDamaged if not. REQUIRES: the last pass skipped no segment.
+  /// Writes the derived files, each atomically, makes all names durable, and calls `check`.
   Status finish(const FinalFiles& last, const RecoverOptions& options);
+  /// kDamaged unless recovery would open the whole copy.
+  /// REQUIRES: the last pass skipped no segment, and the files of `last` are written.
+  Status check(const FinalFiles& last, const RecoverOptions& options);
 
  private:
   struct StagedSegment {

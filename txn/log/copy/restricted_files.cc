@@ -11,9 +11,12 @@ namespace {
 
 constexpr Permissions kAllPermissions = 0777;
 
-/// All permissions of the classes that can enter the directory.
-Permissions permissions_inside(const std::string& directory) {
-  return (permissions_of(directory).value_or(kAllPermissions) & 0111U) * 7U;
+/// All permissions of the classes that can enter each of the directories.
+Permissions permissions_inside(const std::vector<std::string>& directories) {
+  Permissions common = kAllPermissions;
+  for (const std::string& directory : directories)
+    common &= permissions_of(directory).value_or(kAllPermissions);
+  return (common & 0111U) * 7U;
 }
 
 }  // namespace
@@ -30,12 +33,13 @@ RestrictedFiles::RestrictedFiles(FileSystem& files, std::string copy)
 }
 
 void RestrictedFiles::set_data_dirs(std::vector<std::string> sources) {
-  entered_ = sources_ = std::move(sources);
+  sources_ = std::move(sources);
+  of_directories_ = permissions_inside(sources_);
 }
 
 void RestrictedFiles::set_partition(const std::string& source) {
   sources_ = {source};
-  entered_ = {source, data_dir_above(source)};
+  of_directories_ = permissions_inside({source, data_dir_above(source)});
 }
 
 bool RestrictedFiles::is_in_copy(const std::string& path) const {
@@ -65,10 +69,7 @@ Permissions RestrictedFiles::allowed_for(const std::string& path) {
     if (const std::optional<Permissions> found = permissions_of(source + name))
       of_models = of_models.value_or(kAllPermissions) & *found;
   }
-  Permissions allowed = of_models ? *of_models : common_to_files();
-  for (const std::string& directory : entered_)
-    allowed &= permissions_inside(directory);
-  return allowed;
+  return (of_models ? *of_models : common_to_files()) & of_directories_;
 }
 
 Result<std::shared_ptr<File>> RestrictedFiles::open(const std::string& path, OpenMode mode) {

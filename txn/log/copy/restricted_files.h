@@ -38,7 +38,7 @@ class RestrictedFiles final : public ForwardingFileSystem {
 
   std::string copy_;
   std::vector<std::string> sources_;
-  std::vector<std::string> entered_;  // the directories on the way to the source's files
+  Permissions of_directories_ = 0;  // allowed by those on the way to the source's files
   std::optional<Permissions> common_;
 };
 
