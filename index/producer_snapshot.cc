@@ -202,7 +202,7 @@ Result<ProducerList> load_producer_snapshot(FileSystem& files, const std::string
                                       " bytes");
     }
   }
-  ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(files, path, kSnapshotBytesMax));
+  ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(*file, kSnapshotBytesMax));
   return decode_producer_snapshot(bytes, end);
 }
 

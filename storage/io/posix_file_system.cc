@@ -7,17 +7,13 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
-#include <cstddef>
 #include <cstdio>
-#include <cstring>
-#include <span>
 #include <string_view>
 
 #include <linux/magic.h>
@@ -34,7 +30,6 @@ namespace {
 // The umask, or a default ACL, decides the permissions, as for Kafka.
 constexpr mode_t kFileMode = 0666;
 constexpr mode_t kDirectoryMode = 0777;
-constexpr std::size_t kListingBytes = 32 << 10;  // per system call, as in glibc's readdir
 
 int open_flags(OpenMode mode) {
   switch (mode) {
@@ -80,28 +75,30 @@ Result<UniqueFd> open_inheriting(const PathGuard& guard, const std::string& path
   return open_descriptor(guard, path, flags);
 }
 
-/// Follows symbolic links, because a data directory may link to partitions stored elsewhere.
-FileType type_of(int directory_fd, const char* name, unsigned char listed_type) {
-  if (listed_type == DT_REG) return FileType::kRegular;
-  if (listed_type == DT_DIR) return FileType::kDirectory;
-  if (listed_type != DT_UNKNOWN && listed_type != DT_LNK) return FileType::kOther;
-  struct stat found {};
-  if (::fstatat(directory_fd, name, &found, 0) != 0) return FileType::kOther;
-  return to_file_stat(found).type;
-}
-
-/// `records` is the output of getdents64.
-void add_listed_entries(int directory_fd, std::span<const char> records,
-                        std::vector<DirEntry>& entries) {
-  constexpr std::size_t kNamePosition = offsetof(dirent64, d_name);
-  while (!records.empty()) {
-    dirent64 record{};
-    std::memcpy(&record, records.data(), kNamePosition);
-    const char* const name = &records[kNamePosition];
-    if (const std::string_view text = name; text != "." && text != "..")
-      entries.push_back({name, type_of(directory_fd, name, record.d_type)});
-    records = records.subspan(record.d_reclen);
+class DirectoryStream {
+ public:
+  explicit DirectoryStream(UniqueFd fd) : stream_(::fdopendir(fd.get())) {
+    if (stream_ != nullptr) static_cast<void>(fd.release());
   }
+  DirectoryStream(const DirectoryStream&) = delete;
+  DirectoryStream& operator=(const DirectoryStream&) = delete;
+  ~DirectoryStream() {
+    if (stream_ != nullptr) ::closedir(stream_);
+  }
+  DIR* get() const { return stream_; }
+
+ private:
+  DIR* stream_;
+};
+
+/// Follows symbolic links, because a data directory may link to partitions stored elsewhere.
+FileType type_of(int directory_fd, const dirent& entry) {
+  if (entry.d_type == DT_REG) return FileType::kRegular;
+  if (entry.d_type == DT_DIR) return FileType::kDirectory;
+  if (entry.d_type != DT_UNKNOWN && entry.d_type != DT_LNK) return FileType::kOther;
+  struct stat found {};
+  if (::fstatat(directory_fd, entry.d_name, &found, 0) != 0) return FileType::kOther;
+  return to_file_stat(found).type;
 }
 
 Status done_or(int result, const char* what, const std::string& path) {
@@ -177,17 +174,20 @@ Result<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, Ope
 }
 
 Result<std::vector<DirEntry>> PosixFileSystem::list(const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const UniqueFd fd, open_descriptor(guard_, directory, O_RDONLY | O_DIRECTORY));
-  // fdopendir would add three system calls to the four that a small directory needs.
-  const auto buffer = std::make_unique_for_overwrite<std::array<char, kListingBytes>>();
+  ONCELOG_TRY_ASSIGN(UniqueFd fd, open_descriptor(guard_, directory, O_RDONLY | O_DIRECTORY));
+  const int directory_fd = fd.get();
+  const DirectoryStream stream(std::move(fd));
+  if (stream.get() == nullptr) return os_error(errno, "cannot list", directory);
   std::vector<DirEntry> entries;
   for (;;) {
-    const long bytes = ::syscall(SYS_getdents64, fd.get(), buffer->data(), buffer->size());
-    // ENOENT: the directory has been removed, so it has no more entries.
-    if (bytes == 0 || (bytes < 0 && errno == ENOENT)) break;
-    if (bytes < 0) return os_error(errno, "cannot list", directory);
-    add_listed_entries(fd.get(), {buffer->data(), static_cast<std::size_t>(bytes)}, entries);
+    errno = 0;
+    const dirent* entry = ::readdir(stream.get());  // NOLINT(concurrency-mt-unsafe): own stream
+    if (entry == nullptr) break;
+    const std::string_view name = entry->d_name;
+    if (name == "." || name == "..") continue;
+    entries.push_back({std::string(name), type_of(directory_fd, *entry)});
   }
+  if (errno != 0) return os_error(errno, "cannot list", directory);
   std::sort(entries.begin(), entries.end(),
             [](const DirEntry& a, const DirEntry& b) { return a.name < b.name; });
   return entries;
