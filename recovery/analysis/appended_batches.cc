@@ -28,10 +28,7 @@ Result<bool> has_written_header(File& file, const SegmentScanner& scanner) {
   return header != BatchHeaderBytes{};
 }
 
-}  // namespace
-
-Result<bool> load_appended_batches(FileSystem& files, const CheckpointedState& checkpointed,
-                                   LoadedLog& log) {
+Result<bool> extend_active_segment(FileSystem& files, Replay& replay, LoadedLog& log) {
   LoadedSegment& active = log.segments.back();
   const std::string path = log.directory + '/' + active.log_file;
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
@@ -43,8 +40,6 @@ Result<bool> load_appended_batches(FileSystem& files, const CheckpointedState& c
                                  .expected_offset = active.next_offset});
   SegmentBuild build(active.summary, std::move(active.offset_index), std::move(active.time_index),
                      {});
-  Replay replay({.producers = {}, .high_watermark = checkpointed.high_watermark.value_or(0)});
-  replay.state() = std::move(log.producers);
   std::vector<AbortedTxn> aborted;
   for (;;) {
     ONCELOG_TRY_ASSIGN(const bool is_written, has_written_header(*file, scanner));
@@ -67,10 +62,49 @@ Result<bool> load_appended_batches(FileSystem& files, const CheckpointedState& c
     active.txn_index->append(txn);
     add_aborted(active.summary, txn);
   }
+  log.report.verdict = scanner.invalid_batch() ? Verdict::kTornTail : Verdict::kNone;
+  return true;
+}
+
+void add_active_segment(const SegmentFiles& names, LoadedLog& log) {
+  SegmentBuild empty(names.base_offset, {});
+  LoadedSegment& segment = log.segments.emplace_back();
+  segment.summary = empty.summary();
+  segment.next_offset = names.base_offset;
+  segment.log_file = names.log;
+  segment.offset_index = empty.take_offset_index();
+  segment.time_index = empty.take_time_index();
+  segment.txn_index = std::make_unique<TxnIndex>(names.base_offset);
+}
+
+/// A segment keeps these indexes until the next roll, because its writer saves them later.
+void release_sealed_indexes(LoadedLog& log) {
+  for (LoadedSegment& sealed : std::span(log.segments).first(log.segments.size() - 1)) {
+    sealed.offset_index.reset();
+    sealed.time_index.reset();
+  }
+}
+
+}  // namespace
+
+Result<bool> load_appended_batches(FileSystem& files, const CheckpointedState& checkpointed,
+                                   std::span<const SegmentFiles> rolled, LoadedLog& log) {
+  Replay replay({.producers = {}, .high_watermark = checkpointed.high_watermark.value_or(0)});
+  replay.state() = std::move(log.producers);
+  if (!rolled.empty()) release_sealed_indexes(log);
+  for (;; rolled = rolled.subspan(1)) {
+    ONCELOG_TRY_ASSIGN(const bool is_extended, extend_active_segment(files, replay, log));
+    if (!is_extended) return false;
+    if (rolled.empty()) break;
+    const SegmentFiles& next = rolled.front();
+    if (log.report.verdict != Verdict::kNone || next.base_offset != log.log_end ||
+        next.is_mid_swap())
+      return false;
+    add_active_segment(next, log);
+  }
   log.producers = replay.take_state();
   log.last_stable_floor = log.producers.txns().last_stable(log.log_start, log.log_end);
   log.recovery_point = checkpointed.clean ? log.log_end : checkpointed.recovery_point.value_or(0);
-  log.report.verdict = scanner.invalid_batch() ? Verdict::kTornTail : Verdict::kNone;
   return std::max(checkpointed.recovery_point, checkpointed.journal_end).value_or(0) <= log.log_end;
 }
 

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "index/text_files.h"
 #include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
@@ -30,7 +31,32 @@ bool has_same_journals(FileSystem& files, const std::string& data_dir,
   });
 }
 
+/// The directory, and the checkpoint files unless the count of decodings shows their changes.
+Result<std::vector<FileStat>> stat_directory_versions(FileSystem& files,
+                                                      const std::string& data_dir,
+                                                      bool with_checkpoints) {
+  ONCELOG_TRY_ASSIGN(const FileStat directory, files.stat(data_dir));
+  std::vector<FileStat> versions{directory};
+  if (!with_checkpoints) return versions;
+  for (const std::string_view name : {kRecoveryPointFile, kHighWatermarkFile}) {
+    const Result<FileStat> found = files.stat(data_dir + '/' + std::string(name));
+    versions.push_back(found.ok() ? *found : FileStat{});
+  }
+  return versions;
+}
+
 }  // namespace
+
+Result<bool> JournalCache::is_large(FileSystem& files, const std::string& data_dir) {
+  constexpr std::size_t kEntriesMin = 64;
+  if (decodings() > 0) return true;
+  const MutexLock lock(mutex_);
+  if (!is_large_.contains(data_dir)) {
+    ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(data_dir));
+    is_large_[data_dir] = entries.size() >= kEntriesMin;
+  }
+  return is_large_[data_dir];
+}
 
 JournalCache* JournalCache::of(FileSystem& files) {
   if (auto* const scheduled = dynamic_cast<ScheduledFiles*>(&files)) return of(scheduled->base());
@@ -52,15 +78,17 @@ std::shared_ptr<JournalIndex> JournalCache::index_of(FileSystem& files, const st
 Result<std::vector<JournalNumber>> JournalCache::journals_of(FileSystem& files,
                                                              const std::string& data_dir) {
   JournalCache* const cache = of(files);
-  // Without a large checkpoint file, the directory is small too.
-  if (cache == nullptr || cache->decodings() == 0) return list_journals(files, data_dir);
+  if (cache == nullptr) return list_journals(files, data_dir);
+  ONCELOG_TRY_ASSIGN(const bool is_large, cache->is_large(files, data_dir));
+  if (!is_large) return list_journals(files, data_dir);
   Listing listing{.decodings = cache->decodings()};
-  ONCELOG_TRY_ASSIGN(listing.directory, files.stat(data_dir));
+  ONCELOG_TRY_ASSIGN(listing.versions,
+                     stat_directory_versions(files, data_dir, listing.decodings == 0));
   const MutexLock lock(cache->mutex_);
   const auto known = cache->listings_.find(data_dir);
   // A new checkpoint can cover the batches of a new journal.
   if (known != cache->listings_.end() && known->second.decodings == listing.decodings &&
-      is_same_version(known->second.directory, listing.directory) &&
+      std::ranges::equal(known->second.versions, listing.versions, is_same_version) &&
       has_same_journals(files, data_dir, known->second.journals))
     return known->second.journals;
   ONCELOG_TRY_ASSIGN(listing.journals, list_journals(files, data_dir));

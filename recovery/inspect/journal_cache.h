@@ -34,14 +34,17 @@ class JournalCache final : public DecodedFiles {
  private:
   struct Listing {
     std::uint64_t decodings = 0;
-    FileStat directory = {};
+    std::vector<FileStat> versions = {};  ///< see `stat_directory_versions`
     std::vector<JournalNumber> journals = {};
   };
 
   /// The innermost one, or null.
   static JournalCache* of(FileSystem& files);
+  /// Decided at the first call. A small directory is cheaper to list than to check for changes.
+  Result<bool> is_large(FileSystem& files, const std::string& data_dir) ONCELOG_EXCLUDES(mutex_);
 
   Mutex mutex_;
+  std::map<std::string, bool> is_large_ ONCELOG_GUARDED_BY(mutex_);
   std::map<std::string, Listing> listings_ ONCELOG_GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<JournalIndex>> indexes_ ONCELOG_GUARDED_BY(mutex_);
 };

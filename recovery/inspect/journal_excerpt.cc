@@ -13,14 +13,14 @@
 namespace oncelog {
 namespace {
 
-/// Checks entries against the segment files, which it reads in large pieces.
+/// Checks entries against the segment files, in reads that grow while the entries match.
 class StoredEntryCheck {
  public:
   StoredEntryCheck(FileSystem& files, const std::string& directory)
       : files_(files), directory_(directory) {}
 
   Result<bool> is_stored(const IndexedEntry& entry) {
-    constexpr std::size_t kReadBytes = 128 << 10;
+    constexpr std::size_t kReadBytesMax = 128 << 10;
     if (entry.segment_base < 0 || entry.segment_position < 0 ||
         entry.segment_position > kSegmentBytesMax) {
       return false;  // the replay reports it
@@ -30,7 +30,8 @@ class StoredEntryCheck {
     const std::int64_t end = entry.segment_position + entry.batches_bytes;
     if (entry.segment_position < begin_ || end > begin_ + std::ssize(bytes_)) {
       begin_ = entry.segment_position;
-      bytes_.resize(std::max<std::size_t>(kReadBytes, entry.batches_bytes));
+      bytes_.resize(
+          std::max<std::size_t>(std::min(2 * bytes_.size(), kReadBytesMax), entry.batches_bytes));
       ONCELOG_TRY_ASSIGN(const std::size_t got, file_->read_at(begin_, bytes_));
       bytes_.resize(got);
       if (got < entry.batches_bytes) return false;
@@ -111,6 +112,37 @@ std::int64_t end_of_journal_read(std::int64_t begin, std::span<const IndexedEntr
   return (end + kJournalBlockBytes - 1) / kJournalBlockBytes * kJournalBlockBytes;
 }
 
+class JournalEntryReader {
+ public:
+  explicit JournalEntryReader(File& journal) : journal_(journal) {}
+
+  /// Also reads the entries close after the first. Empty if the writer has overwritten it.
+  Result<std::span<const std::byte>> read_first(std::span<const IndexedEntry> entries) {
+    const IndexedEntry& entry = entries.front();
+    if (entry.journal_position < begin_ || entry.journal_end() > end_) {
+      begin_ = entry.journal_position / kJournalBlockBytes * kJournalBlockBytes;
+      const auto wanted = static_cast<std::size_t>(end_of_journal_read(begin_, entries) - begin_);
+      if (memory_.bytes().size() < wanted) memory_ = ReadMemory(wanted);
+      ONCELOG_TRY_ASSIGN(const std::size_t got,
+                         journal_.read_at(begin_, memory_.bytes().first(wanted)));
+      end_ = begin_ + static_cast<std::int64_t>(got);
+      if (entry.journal_end() > end_) return std::span<const std::byte>();
+    }
+    const std::span<const std::byte> bytes =
+        memory_.bytes().subspan(static_cast<std::size_t>(entry.journal_position - begin_),
+                                entry.head_bytes + std::size_t{entry.batches_bytes});
+    const bool is_same = xxh3_64(bytes.first(entry.head_bytes)) == entry.head_hash &&
+                         xxh3_64(bytes.subspan(entry.head_bytes)) == entry.batches_hash;
+    return is_same ? bytes : std::span<const std::byte>();
+  }
+
+ private:
+  File& journal_;
+  ReadMemory memory_;
+  std::int64_t begin_ = 0;  // the range of the journal that is in `memory_`
+  std::int64_t end_ = 0;
+};
+
 }  // namespace
 
 Result<std::vector<IndexedEntry>> select_needed_entries(FileSystem& files,
@@ -151,33 +183,24 @@ Result<bool> lacks_entries(FileSystem& files, const std::string& directory, Offs
 }
 
 Result<std::optional<std::vector<std::byte>>> read_journal_excerpt(
-    File& journal, const std::vector<IndexedEntry>& entries) {
+    File& journal, const std::vector<IndexedEntry>& entries, EncodedEntries* kept) {
   using Excerpt = std::optional<std::vector<std::byte>>;
   std::size_t total = 0;
   for (const IndexedEntry& entry : entries)
     total += entry.head_bytes + std::size_t{entry.batches_bytes};
   ExcerptBuilder builder(total);
-  const ReadMemory memory(static_cast<std::size_t>(kJournalFrameBytesMax));
-  std::int64_t begin = 0;  // the range of the journal that is in `memory`
-  std::int64_t end = 0;
+  JournalEntryReader reader(journal);
+  EncodedEntries earlier = kept != nullptr ? std::exchange(*kept, {}) : EncodedEntries();
   for (std::span<const IndexedEntry> rest = entries; !rest.empty(); rest = rest.subspan(1)) {
-    const IndexedEntry& entry = rest.front();
-    if (entry.journal_position < begin || entry.journal_end() > end) {
-      begin = entry.journal_position / kJournalBlockBytes * kJournalBlockBytes;
-      const auto wanted = static_cast<std::size_t>(end_of_journal_read(begin, rest) - begin);
-      ONCELOG_TRY_ASSIGN(const std::size_t got,
-                         journal.read_at(begin, memory.bytes().first(wanted)));
-      end = begin + static_cast<std::int64_t>(got);
-      if (entry.journal_end() > end) return Excerpt();
+    const std::pair hashes(rest.front().head_hash, rest.front().batches_hash);
+    if (kept != nullptr && earlier.contains(hashes)) {
+      builder.add(kept->insert(earlier.extract(hashes)).position->second);
+      continue;
     }
-    const std::span<const std::byte> bytes =
-        memory.bytes().subspan(static_cast<std::size_t>(entry.journal_position - begin),
-                               entry.head_bytes + std::size_t{entry.batches_bytes});
-    if (xxh3_64(bytes.first(entry.head_bytes)) != entry.head_hash ||
-        xxh3_64(bytes.subspan(entry.head_bytes)) != entry.batches_hash) {
-      return Excerpt();
-    }
+    ONCELOG_TRY_ASSIGN(const std::span<const std::byte> bytes, reader.read_first(rest));
+    if (bytes.empty()) return Excerpt();
     builder.add(bytes);
+    if (kept != nullptr) kept->try_emplace(hashes, bytes.begin(), bytes.end());
   }
   return Excerpt(builder.finish());
 }

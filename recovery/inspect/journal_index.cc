@@ -99,9 +99,9 @@ Status JournalIndex::update(const std::shared_ptr<File>& file, Journal& journal)
       written_end =
           header.start_sequence + static_cast<std::uint64_t>(reader.size() / kJournalBlockBytes);
     }
+    const bool is_known = journal.file != nullptr && header.generation == journal.header.generation;
     const bool continues =
-        journal.file != nullptr && header.generation == journal.header.generation &&
-        header.start_sequence <= std::min(journal.next_sequence, journal.first_lost);
+        is_known && header.start_sequence <= std::min(journal.next_sequence, journal.first_lost);
     if (continues) {
       journal.advance_to(header);
       if (has_scanned) return {};
@@ -111,8 +111,11 @@ Status JournalIndex::update(const std::shared_ptr<File>& file, Journal& journal)
           journal.next_sequence < header.sequence_end && journal.first_lost == kNoLoss;
       if (!has_more && !is_behind) continue;
     } else {
+      // A roll can move the header past all the frames that the previous lookup found.
+      const bool resumes = is_known && !has_scanned && journal.corruption.ok();
       journal = {file, header, header.start_position, header.start_sequence, kNoLoss, {}, {}};
       if (header.start_sequence >= *written_end) return {};
+      if (resumes) ONCELOG_TRY(reader.resume(header.start_position, header.start_sequence));
     }
     ONCELOG_TRY(scan(reader, journal));
   }

@@ -44,9 +44,6 @@ struct IndexedEntry {
   friend bool operator==(const IndexedEntry&, const IndexedEntry&) = default;
 };
 
-/// The segment and position of the entry up to which a log's segments were found to have all.
-using StoredPlace = std::optional<std::pair<Offset, std::int64_t>>;
-
 /// The entries of one log in one journal, oldest first.
 struct IndexedLog {
   std::shared_ptr<File> journal;  ///< open for direct reads

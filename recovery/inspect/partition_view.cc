@@ -8,7 +8,6 @@
 
 #include "recovery/analysis/log_start.h"
 #include "recovery/inspect/journal_cache.h"
-#include "recovery/inspect/journal_excerpt.h"
 #include "recovery/journal/journal_target.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
@@ -19,10 +18,14 @@ namespace {
 /// Returns false if an entry was overwritten before it could be read.
 Result<bool> replay_indexed_log(FileSystem& files, const std::string& directory,
                                 const IndexedLog& log, PatchedFileSystem& view,
-                                JournalFindings& findings, StoredPlace& stored) {
+                                JournalFindings& findings, KnownEntries* known) {
+  StoredPlace unshared;
   ONCELOG_TRY_ASSIGN(const std::vector<IndexedEntry> needed,
-                     select_needed_entries(files, directory, log.entries, stored));
-  ONCELOG_TRY_ASSIGN(auto excerpt, read_journal_excerpt(*log.journal, needed));
+                     select_needed_entries(files, directory, log.entries,
+                                           known != nullptr ? known->stored : unshared));
+  ONCELOG_TRY_ASSIGN(auto excerpt,
+                     read_journal_excerpt(*log.journal, needed,
+                                          known != nullptr ? &known->last_excerpt : nullptr));
   if (!excerpt) return false;
   const Result<JournalReplay> replayed = view.replay(std::move(*excerpt));
   if (!replayed.ok()) {
@@ -61,14 +64,13 @@ Status drop_deleted_logs(FileSystem& files, const PartitionDirectory& partition,
 /// Returns false if the store interfered.
 Result<bool> try_patching(FileSystem& files, JournalIndex& index,
                           const PartitionDirectory& partition, PatchedFileSystem& view,
-                          JournalFindings& findings, StoredPlace* stored) {
+                          JournalFindings& findings, KnownEntries* known) {
   ONCELOG_TRY_ASSIGN(IndexedPartition found, index.find(*partition.name));
   ONCELOG_TRY(drop_deleted_logs(files, partition, found.logs));
   for (const IndexedLog& log : found.logs) {
-    StoredPlace unshared;
-    StoredPlace& place = stored != nullptr && found.logs.size() == 1 ? *stored : unshared;
     ONCELOG_TRY_ASSIGN(const bool is_read,
-                       replay_indexed_log(files, partition.path, log, view, findings, place));
+                       replay_indexed_log(files, partition.path, log, view, findings,
+                                          found.logs.size() == 1 ? known : nullptr));
     if (!is_read) return false;
   }
   const bool has_effect = view.has_patches(partition.path) || !findings.corruption.ok();
@@ -108,18 +110,18 @@ std::string describe_journal_corruption(const Error& corruption) {
 Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
                                         const PartitionDirectory& partition,
                                         PatchedFileSystem& view, SegmentWatch* watch,
-                                        StoredPlace* stored) {
+                                        KnownEntries* known) {
   constexpr int kAttemptsMax = 100;
   // Deleting a segment or a log needs no void entry, and can make an entry look misplaced once.
   int sightings_left = partition.in_use ? 5 : 1;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     JournalFindings findings;
-    const Result<bool> is_valid = try_patching(files, index, partition, view, findings, stored);
+    const Result<bool> is_valid = try_patching(files, index, partition, view, findings, known);
     if (!is_valid.ok() && is_valid.error().code != ErrorCode::kNotFound) return is_valid.error();
     if (is_valid.ok() && *is_valid && (findings.corruption.ok() || --sightings_left == 0))
       return findings;
     view.discard(partition.path);
-    if (stored != nullptr) stored->reset();
+    if (known != nullptr) *known = {};
     if (watch != nullptr) watch->reset();
   }
   return make_error(ErrorCode::kBusy, "the log or its journal changed during each of " +
@@ -131,20 +133,20 @@ PartitionView::PartitionView(FileSystem& files, const std::string& directory)
     : watch_(std::make_shared<SegmentWatch>(files, directory)), files_(watch_.get()) {}
 
 Result<PartitionView> PartitionView::open(FileSystem& files, const PartitionDirectory& partition,
-                                          StoredPlace* stored) {
+                                          KnownEntries* known) {
   if (!may_have_entries(partition)) return PartitionView(files, partition.path);
   return open(files, partition, *JournalCache::index_of(files, partition.data_dir, *partition.name),
-              stored);
+              known);
 }
 
 Result<PartitionView> PartitionView::open(FileSystem& files, const PartitionDirectory& partition,
-                                          JournalIndex& index, StoredPlace* stored) {
+                                          JournalIndex& index, KnownEntries* known) {
   PartitionView view(files, partition.path);
   SegmentWatch& watch = *view.watch_;
   view.patched_ = std::make_shared<PatchedFileSystem>(watch, partition.data_dir, partition.in_use);
   view.files_ = view.patched_.get();
   ONCELOG_TRY_ASSIGN(view.journal_,
-                     patch_partition(watch, index, partition, *view.patched_, &watch, stored));
+                     patch_partition(watch, index, partition, *view.patched_, &watch, known));
   return view;
 }
 

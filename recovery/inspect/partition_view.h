@@ -15,6 +15,7 @@
 #include "oncelog/partition_directory.h"
 #include "oncelog/result.h"
 
+#include "recovery/inspect/journal_excerpt.h"
 #include "recovery/inspect/journal_index.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/patched_file_system.h"
@@ -43,7 +44,7 @@ std::string describe_journal_corruption(const Error& corruption);
 Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
                                         const PartitionDirectory& partition,
                                         PatchedFileSystem& view, SegmentWatch* watch = nullptr,
-                                        StoredPlace* stored = nullptr);
+                                        KnownEntries* known = nullptr);
 
 /// LIFETIME  the file system must outlive it. Copies share the patches.
 class PartitionView {
@@ -51,9 +52,9 @@ class PartitionView {
   /// The files as they are.
   explicit PartitionView(FileSystem& files) : files_(&files) {}
   /// Its segments are read through a SegmentWatch. Successive views of a log that only grows can
-  /// share `stored`; see `select_needed_entries`. Errors: those of `patch_partition`.
+  /// share `known`. Errors: those of `patch_partition`.
   static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition,
-                                    StoredPlace* stored = nullptr);
+                                    KnownEntries* known = nullptr);
   /// For reading only one segment. Does less work if that segment is sealed and complete.
   static Result<PartitionView> open_for_segment(FileSystem& files,
                                                 const PartitionDirectory& partition, Offset base);
@@ -70,7 +71,7 @@ class PartitionView {
  private:
   PartitionView(FileSystem& files, const std::string& directory);
   static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition,
-                                    JournalIndex& index, StoredPlace* stored = nullptr);
+                                    JournalIndex& index, KnownEntries* known = nullptr);
 
   std::shared_ptr<SegmentWatch> watch_;
   FileSystem* files_;

@@ -164,8 +164,8 @@ Result<std::optional<bool>> JournalReader::find_new_frame() {
     if (!chunk.fault.ok()) return std::optional<bool>();
     const std::optional<JournalFrameHeader> header = frame_header_at(at);
     if (!header || header->sequence != sequence_) continue;
-    const std::int64_t ahead = std::min(bytes_read_, chunk_bytes_);
-    ONCELOG_TRY(load(chunk, at, std::max<std::int64_t>(header->bytes, ahead)));
+    const std::int64_t wanted = std::max(header->bytes, std::min(bytes_read_, chunk_bytes_));
+    if (wanted > kJournalBlockBytes) ONCELOG_TRY(load(chunk, at, wanted));
     return try_enter_frame(at, sequence_) ? std::optional(true) : std::nullopt;
   }
   return std::optional(false);

@@ -1,9 +1,7 @@
 // Inspects a partition repeatedly, and reads only the batches that were appended in between.
 #pragma once
 
-#include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -13,6 +11,8 @@
 
 namespace oncelog {
 
+struct KnownEntries;
+
 /// LIFETIME  the file system must outlive it. THREADS  one at a time. Calls block.
 class PartitionFollower {
  public:
@@ -20,10 +20,12 @@ class PartitionFollower {
       : files_(files), path_(std::move(path)), options_(options) {}
 
   /// As `PartitionInspector::open`. It loads the partition again after any change other than an
-  /// append to the active segment, and also if the previous inspector still exists.
+  /// append or a roll, and also if the previous inspector still exists.
   Result<PartitionInspector> poll();
   /// Makes the next `poll` load the partition again.
   void reset() { loaded_.reset(); }
+  /// The log of the last `poll`. Null if that failed.
+  const OfflineLog* loaded() const { return loaded_.get(); }
 
  private:
   FileStat stat_sidecar() const;
@@ -34,8 +36,8 @@ class PartitionFollower {
   const std::string path_;
   const InspectOptions options_;
   std::shared_ptr<OfflineLog> loaded_;
-  std::optional<std::pair<Offset, std::int64_t>> stored_;  // see PartitionView::open
-  FileStat sidecar_;  // before its log start offset was last read
+  std::shared_ptr<KnownEntries> known_;  // set while `loaded_` is
+  FileStat sidecar_;                     // before its log start offset was last read
 };
 
 }  // namespace oncelog

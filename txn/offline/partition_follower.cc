@@ -2,6 +2,7 @@
 #include "txn/internal/partition_follower.h"
 
 #include <algorithm>
+#include <span>
 #include <vector>
 
 #include "recovery/analysis/analyse_names.h"
@@ -20,7 +21,7 @@ Result<PartitionInspector> PartitionFollower::poll() {
       loaded_.use_count() == 1 ? load_appends(*loaded_) : Result<bool>(false);
   if (!is_current.ok() || !*is_current) {
     loaded_.reset();
-    stored_.reset();
+    known_ = std::make_shared<KnownEntries>();
     sidecar_ = stat_sidecar();
     ONCELOG_TRY_ASSIGN(loaded_, load_offline_log(files_, path_, options_));
   }
@@ -61,18 +62,21 @@ Result<bool> PartitionFollower::load_appends(OfflineLog& loaded) {
   if (!loaded.log.report.damage.empty()) return false;
   ONCELOG_TRY_ASSIGN(const bool is_same_log, update_directory(directory));
   if (!is_same_log) return false;
-  ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory, &stored_));
+  ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory, known_.get()));
   const PartitionView& view = loaded.view;
   ONCELOG_TRY_ASSIGN(const DirectoryPlan names, classify_directory(view.files(), directory.path));
-  if (!std::ranges::equal(names.segments, loaded.log.segments, {}, &SegmentFiles::log,
-                          &LoadedSegment::log_file))
+  const std::span<const SegmentFiles> listed = names.segments;
+  const std::size_t count = loaded.log.segments.size();
+  if (listed.size() < count || !std::ranges::equal(listed.first(count), loaded.log.segments, {},
+                                                   &SegmentFiles::log, &LoadedSegment::log_file))
     return false;
   ONCELOG_TRY(confirm_segments(loaded));
-  ONCELOG_TRY_ASSIGN(
-      const bool is_loaded,
-      load_appended_batches(view.files(), view.checkpointed_state(directory), loaded.log));
+  ONCELOG_TRY_ASSIGN(const bool is_loaded,
+                     load_appended_batches(view.files(), view.checkpointed_state(directory),
+                                           listed.subspan(count), loaded.log));
   if (!is_loaded) return false;
-  ONCELOG_TRY(confirm_segment(view.files(), loaded, loaded.log.segments.back()));
+  for (const LoadedSegment& segment : std::span(loaded.log.segments).subspan(count - 1))
+    ONCELOG_TRY(confirm_segment(view.files(), loaded, segment));
   apply_checkpoints(loaded, options_);
   if (!loaded.log.report.damage.empty()) return false;
   return view.has_only_grown(directory, 1);

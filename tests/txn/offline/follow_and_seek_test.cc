@@ -139,6 +139,101 @@ TEST(PartitionFollower, BytesReadPerPollDoNotGrowWithTheSegment) {
   }
 }
 
+/// A batch is read twice from the journal, with its padding, and twice from its segment.
+constexpr double kReadsPerByteMax = 5.5;
+
+/// The bytes of the journal and of all other files that a follower reads for each new byte.
+double follow_appends(const LogOptions& options, int polls) {
+  constexpr int kBatchesPerPoll = 8;
+  constexpr int kBatchBytes = 8000;
+  FollowedLog followed(true, options);
+  followed.fill(1);
+  EXPECT_OK(followed.follower.poll());
+  followed.reader.take_bytes();
+  for (Offset from = 1; from < Offset{polls} * kBatchesPerPoll; from += kBatchesPerPoll) {
+    for (int i = 0; i < kBatchesPerPoll; ++i)
+      must_append(*followed.log, make_batch({.value = std::string(kBatchBytes, 'v')}));
+    const std::string text = records_text(followed.follower.poll().value(), {from});
+    EXPECT_TRUE(text.ends_with("next " + std::to_string(from + kBatchesPerPoll) + '\n')) << text;
+  }
+  return static_cast<double>(followed.reader.take_bytes()) /
+         (polls * kBatchesPerPoll * kBatchBytes);
+}
+
+TEST(PartitionFollower, DoesNotRereadTheBatchesThatAreOnlyInTheJournal) {
+  for (const int polls : {10, 40})
+    EXPECT_LT(follow_appends({}, polls), kReadsPerByteMax) << polls;
+}
+
+TEST(PartitionFollower, DoesNotRereadTheLogOrTheJournalAfterARoll) {
+  for (const int polls : {10, 40})
+    EXPECT_LT(follow_appends({.segment_bytes = 200'000}, polls), kReadsPerByteMax) << polls;
+}
+
+TEST(PartitionFollower, ShowsTheTransactionsOfSeveralNewSegments) {
+  for (const bool has_journal : {false, true}) {
+    FollowedLog followed(has_journal, {.segment_bytes = 4000});
+    RandomAppends random(7);
+    for (int poll = 0; poll < 8; ++poll) {
+      for (int batch = 0; batch < 30; ++batch)
+        random.append(*followed.log);
+      ASSERT_EQ(view_text(followed.follower.poll().value()), view_text(followed.reader.open()))
+          << has_journal << ", poll " << poll;
+    }
+  }
+}
+
+TEST(PartitionFollower, ReportsAMissingNewSegment) {
+  FollowedLog followed;
+  followed.fill(1);
+  ASSERT_OK(followed.follower.poll());
+  for (int roll = 0; roll < 2; ++roll) {
+    ASSERT_OK(followed.log->roll());
+    followed.fill(1);
+  }
+  ASSERT_OK(followed.log->flush());
+  ASSERT_OK(followed.reader.files().unlink(followed.sim.file(1, ".log")));
+
+  EXPECT_FALSE(followed.follower.poll()->recovery_report().damage.empty());
+}
+
+/// A data directory with `count` partitions and no checkpoint file.
+struct ListedPartitions {
+  explicit ListedPartitions(int count) {
+    for (int i = 0; i < count; ++i)
+      EXPECT_OK(io.disk().write_file(path_of(i) + "/00000000000000000000.log", {}));
+    io.on_operation([this](const SimOperation& operation) {
+      if (operation.kind == SimOperationKind::kList && operation.path == "/d") ++listings;
+    });
+  }
+  static std::string path_of(int partition) { return "/d/t-" + std::to_string(partition); }
+
+  SimIo io{std::make_shared<SimDisk>()};
+  std::shared_ptr<FileSystem> files = with_journal_cache(io.files());
+  int listings = 0;
+};
+
+TEST(JournalCache, ListsALargeDirectoryWithoutCheckpointsTwice) {
+  for (const int count : {100, 400}) {
+    ListedPartitions directory(count);
+    for (int i = 0; i < count; ++i)
+      ASSERT_OK(find_partition(*directory.files, ListedPartitions::path_of(i)));
+
+    EXPECT_EQ(directory.listings, 2) << count;
+  }
+}
+
+TEST(JournalCache, FindsANewJournalThatASmallCheckpointMayCover) {
+  ListedPartitions directory(100);
+  ASSERT_FALSE(find_partition(*directory.files, "/d/t-0")->has_journal);
+  const std::string checkpoint = "0\n1\nt 0 5\n";
+  ASSERT_OK(directory.io.disk().write_file("/d/oncelog.journal.shard.3", {}));
+  ASSERT_OK(directory.io.disk().write_file("/d/replication-offset-checkpoint",
+                                           std::as_bytes(std::span(checkpoint))));
+
+  EXPECT_TRUE(find_partition(*directory.files, "/d/t-0")->has_journal);
+}
+
 TEST(OfflineSearch, BytesReadDoNotGrowWithAnActiveOrSealedSegment) {
   for (const int batches : {100, 1000}) {
     for (const bool is_sealed : {false, true}) {
