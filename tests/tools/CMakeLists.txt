@@ -24,6 +24,7 @@ if(ONCELOG_BUILD_TOOLS)
     demo/demo_check_test.cc
     demo/pipeline_test.cc
     partition/dump_golden_test.cc
+    partition/dump_range_test.cc
     partition/partition_writer_test.cc
     reading/habits_test.cc
     reading/stored_settings_test.cc

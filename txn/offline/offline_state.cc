@@ -132,15 +132,19 @@ Result<std::unique_ptr<TxnIndex>> read_txn_index_of(FileSystem& files, const Off
 }  // namespace
 
 Status confirm_segment(FileSystem& files, const OfflineLog& loaded, const LoadedSegment& segment) {
-  const SidecarSegment& summary = segment.summary;
-  if (summary.last_batch_position < 0) return {};
+  if (segment.summary.last_batch_position < 0) return {};
   const std::string path = loaded.directory.path + "/" + segment.log_file;
   ONCELOG_TRY_ASSIGN(const auto file, files.open(path, OpenMode::kRead));
+  return confirm_segment(*file, segment.summary);
+}
+
+Status confirm_segment(File& file, const SidecarSegment& summary) {
+  if (summary.last_batch_position < 0) return {};
   BatchHeaderBytes header{};  // an entry of magic 0 or 1 may be shorter
   const auto bytes = static_cast<std::size_t>(summary.size - summary.last_batch_position);
-  ONCELOG_TRY(file->read_at(summary.last_batch_position,
-                            std::span(header).first(std::min(bytes, header.size()))));
-  return header == summary.last_batch_header ? Status{} : segment_changed(path);
+  ONCELOG_TRY(file.read_at(summary.last_batch_position,
+                           std::span(header).first(std::min(bytes, header.size()))));
+  return header == summary.last_batch_header ? Status{} : segment_changed(file.path());
 }
 
 ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry) {

@@ -25,6 +25,8 @@ ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entr
 /// kNotFound unless the segment still has its last batch header. The view then checks that header
 /// with every read.
 Status confirm_segment(FileSystem& files, const OfflineLog& loaded, const LoadedSegment& segment);
+/// The same for a file that is already open.
+Status confirm_segment(File& file, const SidecarSegment& summary);
 
 /// The aborted transactions of the segments that end after `from`, in marker order.
 Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,

@@ -17,6 +17,7 @@
 #include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/state_json.h"
 #include "tools/common/text.h"
+#include "txn/internal/partition_follower.h"
 
 namespace oncelog::tools {
 namespace {
@@ -44,6 +45,7 @@ class Dump {
                   (only ? only->file.size : segment_bytes(files, partition_.path)) *
                       (options.json && options.records ? 2 : 1),
                   Progress::Output::kStream),
+        loader_(files, partition_.path, {options.high_watermark}),
         batches_(files, {partition_.path, only}, options.filter, options.format, progress_),
         derived_(files, {partition_.path, only}),
         writer_(options.json         ? OutputForm::kJson
@@ -53,6 +55,9 @@ class Dump {
 
   int run() {
     if (const Status loaded = only_ ? Status{} : load(); !loaded.ok()) return fail(loaded.error());
+    // The summaries and indexes of a corrupt log can omit batches that are still readable.
+    if (only_ || (loaded_ && loaded_->recovery_report().damage.empty()))
+      batches_.use_indexes(loader_.loaded());
     write();
     for (const std::string& finding : findings_)
       print_error(partition_.path + ": " + finding);
@@ -65,7 +70,7 @@ class Dump {
  private:
   Status load() {
     const Progress loading(text("loading {}", partition_.path));
-    auto loaded = PartitionInspector::open(files_, partition_.path, {options_.high_watermark});
+    auto loaded = loader_.poll();
     if (loaded.ok()) {
       loaded_.emplace(std::move(loaded).value());
     } else if (exit_code_of(loaded.error()) != kExitDamaged &&
@@ -184,6 +189,11 @@ class Dump {
       findings_.push_back(text("{} at byte {}: {}", place.file, place.position, place.what));
     for (const Error& error : derived_.failures())
       failures_.push_back(error);
+    std::int64_t skipped = 0;
+    for (const SegmentSummary& segment : batches_.segments())
+      skipped += segment.skipped_bytes;
+    if (skipped > 0)
+      notes_.push_back(text("skipped {} bytes of segments outside the selected range", skipped));
     if (partition_.in_use) notes_.emplace_back("in use by another process");
     for (const std::string& note : notes_of(partition_))
       notes_.push_back(note);
@@ -201,16 +211,17 @@ class Dump {
   Json segments_json() const {
     Json::Array out;
     for (const SegmentSummary& segment : batches_.segments()) {
-      out.push_back(
-          Json::object({{"baseOffset", segment.base_offset},
-                        {"size", segment.size},
-                        {"batches", segment.batches},
-                        {"nextOffset", segment.next_offset},
-                        {"largestRecordTimestamp",
-                         segment.batches == 0 ? Json() : Json(segment.largest_timestamp)},
-                        {"offsetIndexEntries", entries(PartitionFileKind::kOffsetIndex, segment)},
-                        {"timeIndexEntries", entries(PartitionFileKind::kTimeIndex, segment)},
-                        {"txnIndexEntries", entries(PartitionFileKind::kTxnIndex, segment)}}));
+      const bool is_whole = segment.skipped_bytes == 0;
+      out.push_back(Json::object(
+          {{"baseOffset", segment.base_offset},
+           {"size", segment.size},
+           {"batches", is_whole ? Json(segment.batches) : Json()},
+           {"nextOffset", is_whole ? Json(segment.next_offset) : Json()},
+           {"largestRecordTimestamp",
+            is_whole && segment.batches > 0 ? Json(segment.largest_timestamp) : Json()},
+           {"offsetIndexEntries", entries(PartitionFileKind::kOffsetIndex, segment)},
+           {"timeIndexEntries", entries(PartitionFileKind::kTimeIndex, segment)},
+           {"txnIndexEntries", entries(PartitionFileKind::kTxnIndex, segment)}}));
     }
     return out;
   }
@@ -224,6 +235,7 @@ class Dump {
   PartitionDirectory partition_;
   std::optional<IdentifiedFile> only_;
   Progress progress_;
+  PartitionFollower loader_;
   std::optional<PartitionInspector> loaded_;
   BatchDump batches_;
   DerivedDump derived_;

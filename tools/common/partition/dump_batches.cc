@@ -146,6 +146,13 @@ bool DumpFilter::takes_record(const BatchHeader& header, const RecordView& recor
   return !to_time || record.timestamp < *to_time;
 }
 
+void BatchDump::use_indexes(const OfflineLog* loaded) {
+  if (!filter_.from && !filter_.to && !filter_.from_time) return;
+  selection_ = BatchSelection{filter_.from.value_or(0), filter_.to.value_or(kUnlimited),
+                              filter_.from_time.value_or(kNoTimestamp)};
+  loaded_ = loaded;
+}
+
 Status BatchDump::walk(DocumentWriter& writer, Items items) {
   segments_.clear();
   unreadable_.clear();
@@ -161,7 +168,8 @@ Status BatchDump::walk(DocumentWriter& writer, Items items) {
 }
 
 Status BatchDump::walk_segment(const PartitionFile& log, DocumentWriter& writer, Items items) {
-  ONCELOG_TRY_ASSIGN(BatchScanner scanner, BatchScanner::open(files_, log));
+  ONCELOG_TRY_ASSIGN(SegmentFileScanner scanner, SegmentFileScanner::open(files_, log));
+  if (selection_) ONCELOG_TRY(scanner.select(*selection_, loaded_));
   SegmentSummary summary{log.base_offset, log.size, 0, log.base_offset, kNoTimestamp};
   while (wanted_) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
@@ -180,6 +188,8 @@ Status BatchDump::walk_segment(const PartitionFile& log, DocumentWriter& writer,
     summary.largest_timestamp = std::max(summary.largest_timestamp, batch->header.max_timestamp);
     if (filter_.takes_batch(batch->header)) wanted_ = print_batch(log, *batch, writer, items);
   }
+  summary.skipped_bytes = scanner.skipped_bytes();
+  progress_.advance(summary.skipped_bytes);
   segments_.push_back(summary);
   return {};
 }

@@ -14,6 +14,7 @@
 #include "tools/common/document.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/terminal.h"
+#include "txn/internal/segment_file_scanner.h"
 
 namespace oncelog::tools {
 
@@ -34,6 +35,7 @@ struct SegmentSummary {
   std::int64_t batches = 0;
   Offset next_offset = 0;
   TimestampMs largest_timestamp = kNoTimestamp;
+  std::int64_t skipped_bytes = 0;  ///< which the three values before it do not cover
 };
 
 /// A place where reading had to stop or a batch that does not open.
@@ -69,6 +71,10 @@ class BatchDump {
   BatchDump(FileSystem& files, DumpSource source, DumpFilter filter, RecordFormat format,
             Progress& progress);
 
+  /// Lets a walk skip batches that the filter excludes by offset or time. `loaded` is null for a
+  /// single file, and must otherwise outlive the walks.
+  void use_indexes(const OfflineLog* loaded);
+
   /// Prints each batch and then its records, until the output fails. Continues after invalid bytes,
   /// I/O errors and batches that are too large to decode, and returns the first such error. Skips a
   /// segment that a concurrent writer deletes.
@@ -90,6 +96,8 @@ class BatchDump {
   RecordFormat format_;
   Progress& progress_;
   DumpFilter filter_;
+  std::optional<BatchSelection> selection_;
+  const OfflineLog* loaded_ = nullptr;
   std::vector<SegmentSummary> segments_;
   std::vector<UnreadablePlace> unreadable_;
   Status over_limit_;    // of the first batch that was too large to decode
