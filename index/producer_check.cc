@@ -85,7 +85,10 @@ bool AppendCheck::find_duplicate(const BatchHeader& header, ContentHash hash) {
     return true;
   }
   // Kafka refuses older sequences, and clients that reuse them for new records rely on that.
-  const std::optional<RecentBatch> same = state_.recent_batches_.find(header.producer_id, hash);
+  if (hash == kNoContentHash) return false;
+  std::optional<RecentBatch> same = state_.recent_batches_.find(header.producer_id, hash);
+  // As with the last five batches, the caller then has to compare the records.
+  if (!same) same = state_.recent_batches_.find(header.producer_id, placeholder_of(header));
   if (!same) return false;
   duplicate_ = DuplicateBatch{same->last_offset - header.last_offset_delta, same->last_offset,
                               same->timestamp};

@@ -2,6 +2,7 @@
 #include "index/recent_batches.h"
 
 #include <algorithm>
+#include <iterator>
 #include <unordered_map>
 
 #include "index/producer_table.h"
@@ -48,6 +49,23 @@ std::optional<RecentBatch> RecentBatches::find(ProducerId producer_id, ContentHa
     return it.hash == hash && it.producer_id == producer_id;
   });
   return found == batches_.rend() ? std::nullopt : std::optional(*found);
+}
+
+std::vector<RecentBatch> RecentBatches::unhashed(Offset first, Offset end) const {
+  const auto from = [this](Offset offset) {
+    return std::ranges::lower_bound(batches_, offset, {}, &RecentBatch::last_offset);
+  };
+  std::vector<RecentBatch> found;
+  std::ranges::copy_if(from(first), from(std::max(first, end)), std::back_inserter(found),
+                       may_be_placeholder, &RecentBatch::hash);
+  return found;
+}
+
+void RecentBatches::replace_placeholder(const RecentBatch& batch, ContentHash hash) {
+  ONCELOG_ASSERT(hash != kNoContentHash);
+  const auto kept =
+      std::ranges::lower_bound(batches_, batch.last_offset, {}, &RecentBatch::last_offset);
+  if (kept != batches_.end() && *kept == batch) kept->hash = hash;
 }
 
 void RecentBatches::truncate(Offset end) {

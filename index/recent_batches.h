@@ -24,7 +24,7 @@ struct RecentBatch {
   ProducerId producer_id = kNoProducerId;
   Offset last_offset = kNoOffset;
   TimestampMs timestamp = kNoTimestamp;
-  ContentHash hash = kNoContentHash;
+  ContentHash hash = kNoContentHash;  ///< or a placeholder
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   friend bool operator==(const RecentBatch&, const RecentBatch&) = default;
 };
@@ -44,6 +44,10 @@ class RecentBatches {
   /// REQUIRES: `hash` is set, and the batch's last offset is at least `end`.
   void add(const BatchHeader& header, ContentHash hash);
   std::optional<RecentBatch> find(ProducerId producer_id, ContentHash hash) const;
+  /// The batches whose last offsets are in [`first`, `end`), and that may have a placeholder.
+  std::vector<RecentBatch> unhashed(Offset first, Offset end) const;
+  /// Does nothing if `batch` is no longer kept.
+  void replace_placeholder(const RecentBatch& batch, ContentHash hash);
   /// Removes the batches that reach `end`.
   void truncate(Offset end);
   void remove_unknown(const ProducerTable& producers);

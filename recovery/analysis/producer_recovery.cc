@@ -26,8 +26,8 @@ constexpr std::size_t kSnapshotsValidated = 2;
 /// After a scan of the whole log. Each costs as much as the state, and truncations are near the
 /// end.
 constexpr std::size_t kSnapshotsRebuilt = 2;
-/// Hashing decompresses, so a scan of a whole log does it only at the end. This is twice the
-/// distance between the checkpoints of sidecars.
+/// A scan of a whole log hashes only its end. This is twice the distance between the checkpoints of
+/// sidecars.
 constexpr std::int64_t kHashedTailBytes = 128 << 20;
 
 ReplayOptions replay_options(const CheckpointedState& checkpointed, const RecoverOptions& options) {
@@ -133,7 +133,10 @@ void ProducerRecovery::add_recent_batch(const ScannedBatch& batch) {
       std::pair(segment_base_, batch.end()) < hashed_from_)
     return;
   const Result<RecordBatchView> view = RecordBatchView::parse(batch.bytes);
-  const ContentHash hash = view.ok() ? hash_content(*view, {}) : kNoContentHash;
+  if (!view.ok()) return;
+  // The log can replace a placeholder only while it can fetch the batch.
+  const bool is_deleted = batch.header.last_offset() < plan_.checkpointed.log_start.value_or(0);
+  const ContentHash hash = is_deleted ? hash_content(*view, {}) : hash_or_placeholder(*view);
   if (hash != kNoContentHash) recent_batches_.add(batch.header, hash);
 }
 

@@ -146,7 +146,7 @@ Status validate_replica(std::span<const std::byte> rest, const ValidationRules& 
       ONCELOG_TRY(check_stored_records(batch.header(), batch.payload()));
     ONCELOG_TRY_ASSIGN(const auto marker, marker_of(batch, rules.limits));
     add_batch(out, {batch.header(), marker,
-                    rules.hashes_content ? hash_content(batch, rules.limits) : kNoContentHash});
+                    rules.hashes_content ? hash_or_placeholder(batch) : kNoContentHash});
     expected_offset = batch.header().next_offset();
     rest = rest.subspan(batch.bytes().size());
   }
@@ -207,16 +207,6 @@ Status validate_leader(Buffer& bytes, const RecordBatchView& batch, const Valida
   return {};
 }
 
-bool has_compressed_retriable_batch(std::span<const std::byte> rest) {
-  while (!rest.empty()) {
-    const Result<RecordBatchView> batch = RecordBatchView::parse(rest);
-    if (!batch.ok()) break;
-    if (batch->header().codec_bits() != 0 && is_retriable_batch(batch->header())) return true;
-    rest = rest.subspan(batch->bytes().size());
-  }
-  return false;
-}
-
 }  // namespace
 
 Status validate_append(Buffer& bytes, const ValidationRules& rules, ValidatedAppend& out) {
@@ -248,10 +238,7 @@ Status validate_append(Buffer& bytes, const ValidationRules& rules, ValidatedApp
 
 bool is_costly_to_validate(std::span<const std::byte> bytes, const ValidationRules& rules) {
   constexpr std::size_t kReplicaBytesMax = 256 << 10;
-  if (rules.origin == AppendOrigin::kReplica) {
-    return bytes.size() > kReplicaBytesMax ||
-           (rules.hashes_content && has_compressed_retriable_batch(bytes));
-  }
+  if (rules.origin == AppendOrigin::kReplica) return bytes.size() > kReplicaBytesMax;
   const Result<RecordBatchView> batch = RecordBatchView::parse(bytes);
   return batch.ok() && (batch->header().codec_bits() != 0 ||
                         rules.target_codec.value_or(Codec::kNone) != Codec::kNone);

@@ -42,7 +42,7 @@ struct ValidatedBatch {
   BatchHeader header;
   /// Unset for data batches, other control types and empty control batches.
   std::optional<EndTxnMarker> marker;
-  /// With `hashes_content`. A replica accepts a batch that it cannot decompress, without a hash.
+  /// With `hashes_content`. A replica's compressed batch has a placeholder instead.
   ContentHash content_hash = kNoContentHash;
 };
 

@@ -13,6 +13,10 @@
 namespace oncelog {
 namespace {
 
+constexpr int kPlaceholderTagShift = 48;
+constexpr int kPlaceholderEpochShift = 32;
+constexpr ContentHash kPlaceholderTag = 1;
+
 /// Hashes the records as if `shift` had been subtracted from each timestamp delta.
 std::optional<std::uint64_t> hash_shifted_records(std::span<const std::byte> records,
                                                   std::uint64_t shift) {
@@ -55,6 +59,22 @@ ContentHash hash_content(const RecordBatchView& batch, const DecompressLimits& l
   if (!is_retriable_batch(batch.header())) return kNoContentHash;
   const Result<PlainRecords> records = plain_records(batch, limits);
   return records.ok() ? hash_content(batch.header(), records->bytes) : kNoContentHash;
+}
+
+ContentHash hash_or_placeholder(const RecordBatchView& batch) {
+  const BatchHeader& header = batch.header();
+  if (header.codec_bits() == 0) return hash_content(header, batch.payload());
+  return is_retriable_batch(header) ? placeholder_of(header) : kNoContentHash;
+}
+
+ContentHash placeholder_of(const BatchHeader& header) {
+  const ContentHash epoch = static_cast<std::uint16_t>(header.producer_epoch);
+  return (kPlaceholderTag << kPlaceholderTagShift) | (epoch << kPlaceholderEpochShift) |
+         static_cast<std::uint32_t>(header.base_sequence);
+}
+
+bool may_be_placeholder(ContentHash hash) {
+  return hash >> kPlaceholderTagShift == kPlaceholderTag;
 }
 
 }  // namespace oncelog

@@ -3,6 +3,10 @@
 // The hash covers the producer, its epoch, the sequence numbers, the transactional flag and the
 // uncompressed records with the producer's timestamps. It does not cover the codec, the offsets,
 // the leader epoch or the log append time. Sidecars store it, so it must not change.
+//
+// A replica and recovery do not decompress a batch only to hash it. They keep a *placeholder*
+// instead, which names the producer epoch and the base sequence. It proves nothing about the
+// records, so the log reads the batch if its hash is ever needed.
 #pragma once
 
 #include <cstddef>
@@ -26,5 +30,11 @@ inline bool is_retriable_batch(const BatchHeader& header) {
 ContentHash hash_content(const BatchHeader& header, std::span<const std::byte> records);
 /// Decompresses the records first.
 ContentHash hash_content(const RecordBatchView& batch, const DecompressLimits& limits);
+/// Never decompresses: a compressed, retriable batch gets its placeholder.
+ContentHash hash_or_placeholder(const RecordBatchView& batch);
+
+ContentHash placeholder_of(const BatchHeader& header);
+/// Also true for one hash in 65,536, which then differs from the `placeholder_of` its batch.
+bool may_be_placeholder(ContentHash hash);
 
 }  // namespace oncelog

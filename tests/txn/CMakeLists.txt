@@ -124,7 +124,8 @@ target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_si
 if(NOT ONCELOG_SANITIZE MATCHES thread)
   oncelog_add_tests(oncelog_memory_tests unit
     cost/heap_meter.cc
-    cost/memory_test.cc)
+    cost/memory_test.cc
+    cost/replica_memory_test.cc)
   target_link_libraries(oncelog_memory_tests PRIVATE oncelog_test_support oncelog_sim)
 endif()
 
@@ -152,6 +153,7 @@ target_link_libraries(oncelog_embedding_tests PRIVATE oncelog_test_support oncel
 oncelog_add_tests(oncelog_log_replication_tests unit
   log/duplicate_search_test.cc
   log/failover_test.cc
+  log/former_follower_test.cc
   log/log_replication_test.cc
   log/unsynced_fetch_test.cc
   store/store_identity_test.cc)

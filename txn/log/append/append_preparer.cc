@@ -80,14 +80,8 @@ void AppendPreparer::validate(Step& step) const {
   if (is_capped) rules.limits.batch_bytes_max = CodecWorkers::kOrdinaryBytesMax;
   step.op->input = {};
   const Status outcome = validate_append(step.op->bytes, rules, step.op->input);
-  const auto lacks_hash = [&rules](const ValidatedBatch& batch) {
-    return rules.hashes_content && is_retriable_batch(batch.header) &&
-           batch.content_hash == kNoContentHash;
-  };
-  const ShortVector<ValidatedBatch>& batches = step.op->input.batches;
-  const bool may_exceed_cap = outcome.ok() ? std::any_of(batches.begin(), batches.end(), lacks_hash)
-                                           : outcome.error().code == ErrorCode::kCorruptBatch &&
-                                                 exceeds_decode_limit(outcome.error());
+  const bool may_exceed_cap = !outcome.ok() && outcome.error().code == ErrorCode::kCorruptBatch &&
+                              exceeds_decode_limit(outcome.error());
   step.is_large = is_capped && may_exceed_cap;
   if (step.is_large) return;
   step.op->needs_validation = false;

@@ -3,7 +3,6 @@
 // kOutOfOrderSequence. Whatever else prevents the comparison gets an error that clients retry.
 #include "txn/log/append/duplicate_checker.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "oncelog/verify.h"
 
 #include "storage/format/same_records.h"
+#include "txn/log/append/stored_hash.h"
 #include "txn/log/read/resident_file.h"
 
 namespace oncelog {
@@ -72,18 +72,25 @@ bool DuplicateChecker::has_hash_of(const AppendOp& op, const DuplicateBatch& ori
   return same && same->last_offset == original.last_offset;
 }
 
+bool DuplicateChecker::is_among_last_five(const BatchHeader& header) const {
+  const KnownProducer* const producer = writer_.producers().producers().find(header.producer_id);
+  return producer != nullptr && producer->find_batch(header.base_sequence, header.last_sequence());
+}
+
 Task<Status> DuplicateChecker::check(AppendOp& op, DuplicateBatch original) {
   const BatchHeader& header = op.input.batches.front().header;
   // Decided now, because a later batch renews the producer, and periodic expiry removes it.
   const bool is_expired =
       writer_.producers().is_due_to_expire(header.producer_id, log_.env.clock->wall_ms());
+  const bool by_hash = !is_among_last_five(header);
   ONCELOG_CO_TRY(
       co_await completion([&](const Done& done) { writer_.acks().when_written(op.end, done); }));
-  const Result<Finding> found = co_await compare_in_turn(op, original);
+  const Result<Finding> found = co_await compare_in_turn(op, original, by_hash);
   if (log_.lifecycle.is(LogPhase::kFailed) || log_.lifecycle.is(LogPhase::kClosed))
     co_return log_.lifecycle.check_open();
   // The reload may discard the original.
   if (writer_.segment_writer().failed()) co_return cannot_compare("a write has failed");
+  if (has_hash_of(op, original)) co_return Status();  // hashed meanwhile, for its deletion
   if (!found.ok()) co_return cannot_compare(to_string(found.error()));
   if (*found == Finding::kDifferent)
     co_return reused_sequence(header, original, "for other records");
@@ -94,13 +101,14 @@ Task<Status> DuplicateChecker::check(AppendOp& op, DuplicateBatch original) {
 
 /// The next comparison starts before this one's task ends, so the log is not idle in between.
 Task<Result<DuplicateChecker::Finding>> DuplicateChecker::compare_in_turn(const AppendOp& op,
-                                                                          DuplicateBatch original) {
+                                                                          DuplicateBatch original,
+                                                                          bool by_hash) {
   if (std::exchange(is_comparing_, true))
     co_await completion<Signal>([&](const auto& then) { waiting_.emplace_back(then); });
   Result<Finding> found = make_error(ErrorCode::kBusy, "the comparison has not run");
   std::ignore = co_await completion([&](const Done& done) {
     const auto work = [&] {
-      found = compare(op, original);
+      found = by_hash ? compare_hashes(op, original) : compare(op, original);
       return Status();
     };
     log_.tasks.run(work, done, &log_.env.maintenance->comparison_executor());
@@ -135,10 +143,7 @@ Result<DuplicateChecker::Finding> DuplicateChecker::compare(const AppendOp& op,
   if (page->batches().empty() ||
       !is_whole_original(page->batches().front().header(), batch.header(), original))
     return Finding::kGone;
-  // The original may be older than a lower limit.
-  DecompressLimits limits;
-  limits.batch_bytes_max =
-      std::max(limits.batch_bytes_max, log_.metadata.copy_options().decompressed_bytes_max);
+  const DecompressLimits limits = limits_for_originals(log_.metadata);
   // The new batch has passed validation, so an error is about the original.
   const Result<bool> same = have_same_records(page->batches().front(), batch, limits);
   if (!same.ok() && exceeds_decode_limit(same.error())) {
@@ -148,6 +153,18 @@ Result<DuplicateChecker::Finding> DuplicateChecker::compare(const AppendOp& op,
   }
   if (!same.ok()) return Finding::kGone;
   return *same ? Finding::kSame : Finding::kDifferent;
+}
+
+/// On a worker. Never kGone: without the original's hash, neither an acknowledgement nor a refusal
+/// is safe. REQUIRES: the original is written.
+Result<DuplicateChecker::Finding> DuplicateChecker::compare_hashes(
+    const AppendOp& op, const DuplicateBatch& original) const {
+  const ValidatedBatch& batch = op.input.batches.front();
+  const RecentBatch unhashed{.producer_id = batch.header.producer_id,
+                             .last_offset = original.last_offset,
+                             .hash = placeholder_of(batch.header)};
+  ONCELOG_TRY_ASSIGN(const ContentHash hash, read_stored_hash(reader_, log_.metadata, unhashed));
+  return hash == batch.content_hash ? Finding::kSame : Finding::kDifferent;
 }
 
 void DuplicateChecker::acknowledge(AppendOp& op, const DuplicateBatch& original) {

@@ -7,6 +7,10 @@
 // meanwhile. A log runs one comparison at a time, and a shard has two threads for them, which
 // limits the memory for decoding. A batch that waits for its turn holds only its own bytes.
 //
+// A batch before its producer's last five gets here by its hash, or by the original's placeholder.
+// It is a retry only if the hashes are equal, so with a placeholder the checker hashes the
+// original.
+//
 // THREADS  the shard's driver.
 #pragma once
 
@@ -40,8 +44,10 @@ class DuplicateChecker {
 
   bool has_hash_of(const AppendOp& op, const DuplicateBatch& original) const;
   Task<Status> check(AppendOp& op, DuplicateBatch original);
-  Task<Result<Finding>> compare_in_turn(const AppendOp& op, DuplicateBatch original);
+  bool is_among_last_five(const BatchHeader& header) const;
+  Task<Result<Finding>> compare_in_turn(const AppendOp& op, DuplicateBatch original, bool by_hash);
   Result<Finding> compare(const AppendOp& op, const DuplicateBatch& original) const;
+  Result<Finding> compare_hashes(const AppendOp& op, const DuplicateBatch& original) const;
   void acknowledge(AppendOp& op, const DuplicateBatch& original);
 
   const LogContext log_;
