@@ -64,15 +64,16 @@ Result<Found> search_after_invalid(const OpenSegment& segment, const TailQuery& 
                              std::clamp<std::int64_t>(query.window_bytes, 0, segment.size);
   ONCELOG_TRY_ASSIGN(const ProbeResult probe,
                      find_valid_batch_after(*segment.log, query.invalid.position, limits));
+  // Valid batches may be followed by more invalid bytes. Those within the first invalid batch may
+  // be the value of one of its records; any others belong to the log.
+  const bool has_unchained = probe.unchained_batches > 0 && probe.unchained_position >= claimed;
+  out.next_position = has_unchained ? probe.unchained_position : probe.position;
   if (probe.outcome == ProbeOutcome::kFound) {
     out.resume_position = probe.position;
     return Found{true, false, probe.chain_end};
   }
   if (probe.outcome == ProbeOutcome::kLimitReached) return Found{true, true, segment.size};
-  if (probe.unchained_batches == 0) return Found{};
-  // Valid batches were found, followed by more invalid bytes. Those within the first invalid batch
-  // may be the value of one of its records; any others belong to the log.
-  if (probe.unchained_position < claimed) return Found{};
+  if (!has_unchained) return Found{};
   out.resume_position = probe.unchained_position;
   ONCELOG_TRY_ASSIGN(const std::int64_t end, end_without_zero_fill(segment));
   return Found{true, false, end};

@@ -26,6 +26,7 @@ struct TailProbe {
   bool valid = false;          ///< a valid batch follows
   bool within_window = false;  ///< and all such batches end within W bytes of the invalid one
   std::int64_t resume_position = -1;  ///< where valid batches resume in the same segment, or -1
+  std::int64_t next_position = -1;    ///< likewise, but more invalid bytes may follow those batches
 };
 
 struct TailQuery {

@@ -44,6 +44,13 @@ std::int64_t find_valid_batch(FileSystem& files, const IndexedSegment& segment,
 }  // namespace
 
 struct SegmentFileScanner::State {
+  /// A batch that is out of order may be intact, because the base offset before it was raised.
+  std::optional<InvalidBatch> invalid_batch() const {
+    std::optional<InvalidBatch> found = scanner->invalid_batch();
+    if (found && found->kind == InvalidReason::kOffsetOrder)
+      found->expected_offset = std::min(found->expected_offset, end_without_gap);
+    return found;
+  }
   State(FileSystem& file_system, std::shared_ptr<File> opened, const ScanOptions& scan)
       : files(file_system), file(std::move(opened)), options(scan) {
     restart();
@@ -63,6 +70,7 @@ struct SegmentFileScanner::State {
   std::optional<Offset> selection_end;
   int batches_past_selection = 0;
   std::int64_t skipped_bytes = 0;
+  Offset end_without_gap = kUnlimited;  // of the last batch, had no gap preceded it
 };
 
 Result<SegmentFileScanner> SegmentFileScanner::open(FileSystem& files, const PartitionFile& segment,
@@ -121,6 +129,7 @@ Result<std::optional<SegmentBatch>> SegmentFileScanner::next() {
     state.scanner->set_chunk_bytes(
         growing_chunk_bytes(state.scanner->position() - state.options.begin));
   }
+  const Offset expected = state.scanner->next_offset();
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, state.scanner->next());
   if (!batch) {
     state.selection_end.reset();
@@ -128,13 +137,14 @@ Result<std::optional<SegmentBatch>> SegmentFileScanner::next() {
     if (!invalid_batch || invalid_batch->kind == InvalidReason::kZeros) ONCELOG_TRY(state.at_end);
     return std::optional<SegmentBatch>();
   }
+  state.end_without_gap = expected + batch->header.last_offset_delta + 1;
   if (batch->header.base_offset >= state.selection_end.value_or(kUnlimited))
     ++state.batches_past_selection;
   return std::optional(SegmentBatch{batch->position, batch->header, batch->bytes});
 }
 
 std::optional<InvalidBytes> SegmentFileScanner::invalid() const {
-  const std::optional<InvalidBatch>& invalid_batch = state_->scanner->invalid_batch();
+  const std::optional<InvalidBatch> invalid_batch = state_->invalid_batch();
   if (!invalid_batch) return std::nullopt;
   return InvalidBytes{invalid_batch->position, invalid_batch->expected_offset,
                       invalid_batch->kind == InvalidReason::kZeros, invalid_batch->what};
@@ -142,15 +152,14 @@ std::optional<InvalidBytes> SegmentFileScanner::invalid() const {
 
 Result<std::int64_t> SegmentFileScanner::skip_invalid() {
   State& state = *state_;
-  const std::optional<InvalidBatch> invalid_batch = state.scanner->invalid_batch();
+  const std::optional<InvalidBatch> invalid_batch = state.invalid_batch();
   if (!invalid_batch) return state.scanner->position();
   ScanOptions& options = state.options;
   options.end = state.scanner->end();
   const std::array<OpenSegment, 1> segment{{{options.segment_base, state.file, options.end}}};
   ONCELOG_TRY_ASSIGN(const TailProbe after,
                      probe_tail(segment, {*invalid_batch, kNoLeaderEpoch, -1}));
-  options.begin =
-      after.resume_position > invalid_batch->position ? after.resume_position : options.end;
+  options.begin = after.next_position > invalid_batch->position ? after.next_position : options.end;
   options.expected_offset = -1;
   state.restart();
   return options.begin;

@@ -136,6 +136,26 @@ TEST_F(DumpRange, DoesNotTakeARaisedBaseOffsetForTheEndOfTheRange) {
   EXPECT_TRUE(reported.contains(text(".log at byte {}:", next))) << reported;
 }
 
+TEST_F(DumpRange, ShowsTheBatchesBetweenTwoCorruptOnes) {
+  write_log(true);
+  const Json all = dump_document(partition());
+  for (const std::size_t batch : {5U, 20U})
+    flip(first_file(".log"), all["batches"].items().at(batch)["position"].as_integer() + 100);
+
+  EXPECT_EQ(std::ssize(dump_document(partition())["batches"].items()), kBatches - 2);
+}
+
+TEST_F(DumpRange, ReportsARaisedBaseOffsetAndShowsTheRestOfItsSegment) {
+  write_log(true);
+  const Json all = dump_document(partition());
+  flip(first_file(".log"), all["batches"].items().at(5)["position"].as_integer() + 6);
+
+  const Json dumped = dump_document(partition());
+
+  EXPECT_EQ(dumped["findings"].items().size(), 1U);
+  EXPECT_EQ(std::ssize(dumped["batches"].items()), kBatches - 1);
+}
+
 TEST_F(DumpRange, DoesNotCountTheBatchesOfASegmentThatItSkips) {
   write_log(true);
   const Json all = dump_document(partition());
