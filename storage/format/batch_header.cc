@@ -93,9 +93,11 @@ Buffer assemble_batch(const BatchHeader& header, std::span<const std::byte> reco
   ONCELOG_ASSERT(size <= std::numeric_limits<std::int32_t>::max());
   full.batch_length = static_cast<std::int32_t>(size - kBatchLogOverheadBytes);
 
-  std::vector<std::byte> out(size);
+  std::vector<std::byte> out;
+  out.reserve(size);
+  out.resize(kBatchHeaderBytes);
   encode_header(full, out);
-  std::copy(payload.begin(), payload.end(), out.begin() + kBatchHeaderBytes);
+  out.insert(out.end(), payload.begin(), payload.end());
   store_be(std::span<std::byte>(out), field::kCrc.offset, batch_crc(out));
   return Buffer(std::move(out));
 }

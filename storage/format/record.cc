@@ -7,26 +7,10 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/format/record_encoder.h"
 #include "storage/format/record_fields.h"
 
 namespace oncelog {
-namespace {
-
-std::span<const std::byte> as_bytes(std::string_view text) {
-  return std::as_bytes(std::span(text.data(), text.size()));
-}
-
-std::size_t nullable_bytes(const OptionalBytes& bytes) {
-  if (!bytes) return 1;
-  return varint_bytes(static_cast<std::int32_t>(bytes->size())) + bytes->size();
-}
-
-void append_nullable(std::vector<std::byte>& out, const OptionalBytes& bytes) {
-  append_varint(out, bytes ? static_cast<std::int32_t>(bytes->size()) : -1);
-  if (bytes) out.insert(out.end(), bytes->begin(), bytes->end());
-}
-
-}  // namespace
 
 const char* describe(RecordFault fault) {
   switch (fault) {
@@ -111,30 +95,7 @@ void append_with_timestamp(std::vector<std::byte>& out, std::span<const std::byt
 
 void append_record(std::vector<std::byte>& out, const ParsedRecord& record,
                    std::span<const RecordHeaderView> headers) {
-  ONCELOG_ASSERT(headers.size() <= std::numeric_limits<std::int32_t>::max());
-  const auto header_count = static_cast<std::int32_t>(headers.size());
-  std::size_t body = 1 + varlong_bytes(record.timestamp_delta) + varint_bytes(record.offset_delta) +
-                     nullable_bytes(record.key) + nullable_bytes(record.value) +
-                     varint_bytes(header_count);
-  for (const RecordHeaderView& header : headers) {
-    body += nullable_bytes(as_bytes(header.key)) + nullable_bytes(header.value);
-  }
-  ONCELOG_ASSERT(body <= std::numeric_limits<std::int32_t>::max());
-
-  if (out.capacity() == 0) out.reserve(kVarintBytesMax + body);
-  append_varint(out, static_cast<std::int32_t>(body));
-  const std::size_t body_begin = out.size();
-  out.push_back(std::byte{0});
-  append_varlong(out, record.timestamp_delta);
-  append_varint(out, record.offset_delta);
-  append_nullable(out, record.key);
-  append_nullable(out, record.value);
-  append_varint(out, header_count);
-  for (const RecordHeaderView& header : headers) {
-    append_nullable(out, as_bytes(header.key));
-    append_nullable(out, header.value);
-  }
-  ONCELOG_ASSERT(out.size() - body_begin == body);
+  encode_record(out, record.timestamp_delta, record.offset_delta, record, headers);
 }
 
 }  // namespace oncelog

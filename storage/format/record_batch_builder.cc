@@ -6,17 +6,9 @@
 
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
-#include "storage/format/record.h"
+#include "storage/format/record_encoder.h"
 
 namespace oncelog {
-namespace {
-
-OptionalBytes bytes_of(const std::optional<std::string_view>& text) {
-  if (!text) return std::nullopt;
-  return std::as_bytes(std::span(text->data(), text->size()));
-}
-
-}  // namespace
 
 RecordBatchBuilder::RecordBatchBuilder(const RecordBatchOptions& options) : options_(options) {}
 
@@ -27,19 +19,9 @@ void RecordBatchBuilder::add(const RecordInput& record) {
 void RecordBatchBuilder::add_at(std::int32_t offset_delta, const RecordInput& record) {
   ONCELOG_ASSERT(offset_delta > last_offset_delta_);
   if (record_count_ == 0) base_timestamp_ = record.timestamp_ms;
-  std::vector<RecordHeaderView> headers;
-  headers.reserve(record.headers.size());
-  for (const RecordHeaderInput& header : record.headers) {
-    headers.push_back({header.key, bytes_of(header.value)});
-  }
   const auto delta = static_cast<std::int64_t>(static_cast<std::uint64_t>(record.timestamp_ms) -
                                                static_cast<std::uint64_t>(base_timestamp_));
-  append_record(records_,
-                {.timestamp_delta = delta,
-                 .offset_delta = offset_delta,
-                 .key = bytes_of(record.key),
-                 .value = bytes_of(record.value)},
-                headers);
+  encode_record(records_, delta, offset_delta, record, record.headers);
   max_timestamp_ = std::max(max_timestamp_, record.timestamp_ms);
   last_offset_delta_ = offset_delta;
   ++record_count_;

@@ -93,6 +93,29 @@ TEST(RecordBatchBuilder, IsEmptyAfterFinishing) {
   EXPECT_EQ(a.size_bytes(), kBatchHeaderBytes);
 }
 
+TEST(RecordBatchBuilder, WritesLengthsAndDeltasOnBothSidesOfEachVarintWidth) {
+  const std::vector<std::size_t> sizes{0, 63, 64, 8191, 8192, (1U << 20U) - 1, 1U << 20U};
+  RecordBatchBuilder builder;
+  for (const std::size_t size : sizes) {
+    const std::string text(size, 'x');
+    const auto number = static_cast<std::int32_t>(size);
+    builder.add_at(number, {kT - number, text, text, {{text, text}}});
+  }
+
+  const Buffer batch = std::move(builder).finish();
+
+  const Records read = read_records(view(batch.bytes())).value();
+  ASSERT_EQ(read.records.size(), sizes.size());
+  for (std::size_t i = 0; i < sizes.size(); ++i) {
+    const RecordView& record = read.records[i];
+    const std::string text(sizes[i], 'x');
+    EXPECT_EQ(record.offset, std::ssize(text));
+    EXPECT_EQ(record.timestamp, kT - std::ssize(text));
+    EXPECT_TRUE(record.key_string() == text && record.value_string() == text) << sizes[i];
+    EXPECT_TRUE(record.headers.at(0).key == text) << sizes[i];
+  }
+}
+
 TEST(RecordBatchView, ReadsVectorA) {
   const auto bytes = from_hex(test::kVectorA);
   const RecordBatchView batch = view(bytes);
