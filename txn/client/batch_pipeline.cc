@@ -56,7 +56,7 @@ bool BatchPipeline::submit(PendingBatch& batch, LogAppend append) {
     return false;
   memory_bytes_ += sizeof(Entry) + sizeof(Append) + batch.bytes.size() +
                    batch.callbacks.capacity() * sizeof(DeliveryCallback);
-  record_count_ += batch.callbacks.size();
+  record_count_ += batch.record_count;
   entries_.push_back({std::move(batch), append.log, op});
   append.log->route().post([log = append.log, op] { op->start(*log); });
   return true;

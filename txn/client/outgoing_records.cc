@@ -13,9 +13,8 @@
 namespace oncelog {
 
 bool OutgoingRecords::try_send(const TopicPartition& name, const RecordInput& record) {
-  Partition* const partition = ready_partition(name, record);
-  if (partition != nullptr) add(*partition, record, nullptr);
-  return partition != nullptr;
+  DeliveryCallback none;
+  return add_if_ready(name.topic, name.partition, record, none);
 }
 
 bool OutgoingRecords::try_send_to(std::string_view topic, const RecordInput& record) {
@@ -25,25 +24,41 @@ bool OutgoingRecords::try_send_to(std::string_view topic, const RecordInput& rec
   const Result<std::int32_t> count = store().partition_count(topic);
   if (!count.ok()) return false;
   const std::int32_t partition = partitioner_.choose(topic, *count, record, session_.identity());
-  if (try_send({std::string(topic), partition}, record)) return true;
+  DeliveryCallback none;
+  if (add_if_ready(topic, partition, record, none)) return true;
   partitioner_.take_back(topic, *count, record);
   return false;
 }
 
+/// The time to compare with linger.ms. No time exceeds an unlimited one, which is the default in
+/// transactions, so that saves reading the clock for each record.
+std::int64_t OutgoingRecords::linger_clock_ns() const {
+  return session_.options().linger_ms == kUnlimited ? 0 : store().clock().monotonic_ns();
+}
+
 /// Returns the partition if all that `send` has to do is to add the record to its open batch: no
 /// batch is then full or due, and there is no error to return. Otherwise returns null.
-OutgoingRecords::Partition* OutgoingRecords::ready_partition(const TopicPartition& name,
+OutgoingRecords::Partition* OutgoingRecords::ready_partition(std::string_view topic,
+                                                             std::int32_t index,
                                                              const RecordInput& record) {
-  if (session_.options().linger_ms <= 0 || is_internal_topic(name.topic) || should_forget() ||
+  if (session_.options().linger_ms <= 0 || is_internal_topic(topic) || should_forget() ||
       !send_error_.ok() || !transaction_.check_can_send(session_).ok() ||
       writes_.retained_bytes() >= kRetainedBytesMax)
     return nullptr;
-  const std::int64_t now_ns = store().clock().monotonic_ns();
+  const std::int64_t now_ns = linger_clock_ns();
   if (sender_.is_due(now_ns) || !accumulator_.due(now_ns).empty()) return nullptr;
-  Partition& partition = accumulator_.partition_of(name, session_.identity());
+  Partition& partition = accumulator_.partition_of(topic, index, session_.identity());
   const bool is_ready =
       partition.identity.id != kNoProducerId && !accumulator_.may_fill(partition, record);
   return is_ready ? &partition : nullptr;
+}
+
+/// Takes `done` only if it returns true.
+bool OutgoingRecords::add_if_ready(std::string_view topic, std::int32_t index,
+                                   const RecordInput& record, DeliveryCallback& done) {
+  Partition* const partition = ready_partition(topic, index, record);
+  if (partition != nullptr) add(*partition, record, std::move(done));
+  return partition != nullptr;
 }
 
 void OutgoingRecords::add(Partition& partition, const RecordInput& record, DeliveryCallback done) {
@@ -59,7 +74,7 @@ Result<OutgoingRecords::Partition*> OutgoingRecords::partition_of(const TopicPar
     accumulator_.forget(
         [&](const TopicPartition& known) { return is_certain && !store().find(known).exists; });
   }
-  Partition& partition = accumulator_.partition_of(name, session_.identity());
+  Partition& partition = accumulator_.partition_of(name.topic, name.partition, session_.identity());
   if (partition.identity.id == kNoProducerId) {
     if (sender_.has_submitted()) {
       ONCELOG_TRY(check_not_in_callback());
@@ -89,10 +104,12 @@ Result<OutgoingRecords::Partition*> OutgoingRecords::make_room(const TopicPartit
 
 Status OutgoingRecords::send(const TopicPartition& name, const RecordInput& record,
                              DeliveryCallback done) {
-  if (Partition* const ready = ready_partition(name, record)) {
-    add(*ready, record, std::move(done));
-    return {};
-  }
+  if (add_if_ready(name.topic, name.partition, record, done)) return {};
+  return send_unready(name, record, std::move(done));
+}
+
+Status OutgoingRecords::send_unready(const TopicPartition& name, const RecordInput& record,
+                                     DeliveryCallback done) {
   const Result<Partition*> partition = make_room(name, record);
   if (!partition.ok()) {
     if (done) done(partition.error());
@@ -122,7 +139,8 @@ Status OutgoingRecords::send_to(std::string_view topic, const RecordInput& recor
   const Result<std::int32_t> count = store().partition_count(topic);
   if (count.ok()) {
     const std::int32_t partition = partitioner_.choose(topic, *count, record, session_.identity());
-    return send({std::string(topic), partition}, record, std::move(done));
+    if (add_if_ready(topic, partition, record, done)) return {};
+    return send_unready({std::string(topic), partition}, record, std::move(done));
   }
   if (transaction_.is_open && transaction_.check_can_send(session_).ok())
     transaction_.failure = count.status();
@@ -133,7 +151,7 @@ Status OutgoingRecords::send_to(std::string_view topic, const RecordInput& recor
 /// `last` has just got a record.
 Status OutgoingRecords::send_due(Partition& last) {
   if (session_.options().linger_ms > 0 && accumulator_.is_full(last)) send_full(last);
-  const std::int64_t now_ns = store().clock().monotonic_ns();
+  const std::int64_t now_ns = linger_clock_ns();
   const std::vector<Partition*> due = accumulator_.due(now_ns);
   return due.empty() && !sender_.is_due(now_ns) ? take_error() : send_batches(due);
 }

@@ -69,7 +69,11 @@ class OutgoingRecords {
     return !session_.is_transactional() && accumulator_.should_forget();
   }
 
-  Partition* ready_partition(const TopicPartition& name, const RecordInput& record);
+  std::int64_t linger_clock_ns() const;
+  Partition* ready_partition(std::string_view topic, std::int32_t index, const RecordInput& record);
+  bool add_if_ready(std::string_view topic, std::int32_t index, const RecordInput& record,
+                    DeliveryCallback& done);
+  Status send_unready(const TopicPartition& name, const RecordInput& record, DeliveryCallback done);
   void add(Partition& partition, const RecordInput& record, DeliveryCallback done);
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<Partition*> make_room(const TopicPartition& name, const RecordInput& record);

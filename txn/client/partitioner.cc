@@ -10,13 +10,14 @@ std::uint32_t kafka_key_hash(std::string_view key) {
   constexpr std::uint32_t kFactor = 0x5bd1e995;
   const auto little_endian = [](std::string_view bytes) {
     std::uint32_t word = 0;
+#pragma GCC unroll 4
     for (std::size_t i = 0; i < bytes.size(); ++i)
       word |= std::uint32_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
     return word;
   };
   std::uint32_t hash = kSeed ^ static_cast<std::uint32_t>(key.size());
   for (; key.size() >= 4; key.remove_prefix(4)) {
-    const std::uint32_t word = little_endian(key.substr(0, 4)) * kFactor;
+    const std::uint32_t word = little_endian({key.data(), 4}) * kFactor;
     hash = (hash * kFactor) ^ ((word ^ (word >> 24)) * kFactor);
   }
   if (!key.empty()) hash = (hash ^ little_endian(key)) * kFactor;

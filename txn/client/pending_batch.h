@@ -1,7 +1,7 @@
 // A producer's batch, from the moment it is closed until its callbacks have run.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -33,7 +33,9 @@ struct PendingBatch {
   Buffer bytes;
   Sequence base_sequence = 0;
   Sequence next_sequence = 0;
-  std::vector<DeliveryCallback> callbacks;  // one per record; may be null
+  std::size_t record_count = 0;
+  /// One per record, up to the last that has a callback. The earlier ones may be null.
+  std::vector<DeliveryCallback> callbacks;
   TimestampSources timestamps = {};
 
   // Set by each attempt.
@@ -46,9 +48,7 @@ struct PendingBatch {
   /// The offset that the log assigned to it in the pipeline, even if the append then failed.
   Offset accepted_at = kNoOffset;
 
-  bool has_callbacks() const {
-    return std::ranges::any_of(callbacks, [](const auto& done) { return done != nullptr; });
-  }
+  bool has_callbacks() const { return !callbacks.empty(); }
 };
 
 }  // namespace oncelog

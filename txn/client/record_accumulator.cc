@@ -2,6 +2,7 @@
 #include "txn/client/record_accumulator.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -20,14 +21,16 @@ std::size_t encoded_bytes_max(const RecordInput& record) {
   return bytes;
 }
 
-RecordAccumulator::Partition& RecordAccumulator::partition_of(const TopicPartition& name,
+RecordAccumulator::Partition& RecordAccumulator::partition_of(std::string_view topic,
+                                                              std::int32_t index,
                                                               const ProducerIdentity& identity) {
-  const auto [found, is_new] = partitions_.try_emplace(name);
-  if (is_new) {
-    found->second.name = name;
-    found->second.identity = identity;
-  }
-  return found->second;
+  const auto found = partitions_.find(NameView{topic, index});
+  if (found != partitions_.end()) return *found->second;
+  auto added = std::make_unique<Partition>();
+  added->name = {std::string(topic), index};
+  added->identity = identity;
+  const NameView name{added->name.topic, index};
+  return *partitions_.emplace(name, std::move(added)).first->second;
 }
 
 bool RecordAccumulator::has_room(const Partition& partition, const RecordInput& record) const {
@@ -45,6 +48,19 @@ bool RecordAccumulator::may_fill(const Partition& partition, const RecordInput& 
   return bytes + encoded_bytes_max(record) >= options_.batch_bytes;
 }
 
+const RecordInput& RecordAccumulator::with_timestamp(const RecordInput& record,
+                                                     TimestampSources& sources, Clock& clock) {
+  if (record.timestamp_ms != kNoTimestamp) {
+    sources.callers_min = std::min(sources.callers_min, record.timestamp_ms);
+    sources.callers_max = std::max(sources.callers_max, record.timestamp_ms);
+    return record;
+  }
+  sources.has_producers = true;
+  stamped_ = record;
+  stamped_.timestamp_ms = clock.wall_ms();
+  return stamped_;
+}
+
 void RecordAccumulator::add(Partition& partition, const RecordInput& record, DeliveryCallback done,
                             Clock& clock) {
   const bool was_full = is_full(partition);
@@ -57,17 +73,12 @@ void RecordAccumulator::add(Partition& partition, const RecordInput& record, Del
     partition.batch_started_ns = clock.monotonic_ns();
     open_.push_back(&partition);
   }
-  RecordInput stamped = record;
-  TimestampSources& sources = partition.timestamps;
-  if (record.timestamp_ms == kNoTimestamp) {
-    stamped.timestamp_ms = clock.wall_ms();
-    sources.has_producers = true;
-  } else {
-    sources.callers_min = std::min(sources.callers_min, record.timestamp_ms);
-    sources.callers_max = std::max(sources.callers_max, record.timestamp_ms);
+  RecordBatchBuilder& batch = *partition.open_batch;
+  batch.add(with_timestamp(record, partition.timestamps, clock));
+  if (done) {
+    partition.callbacks.resize(static_cast<std::size_t>(batch.record_count()));
+    partition.callbacks.back() = std::move(done);
   }
-  partition.open_batch->add(stamped);
-  partition.callbacks.push_back(std::move(done));
   ++record_count_;
   if (!was_full && is_full(partition)) ++full_batches_;
 }
@@ -80,10 +91,8 @@ std::size_t RecordAccumulator::open_bytes() const {
 }
 
 bool RecordAccumulator::has_callbacks() const {
-  return std::ranges::any_of(open_, [](const Partition* partition) {
-    return std::ranges::any_of(partition->callbacks,
-                               [](const DeliveryCallback& done) { return done != nullptr; });
-  });
+  return std::ranges::any_of(
+      open_, [](const Partition* partition) { return !partition->callbacks.empty(); });
 }
 
 std::vector<RecordAccumulator::Partition*> RecordAccumulator::due(std::int64_t now_ns) const {
@@ -103,13 +112,13 @@ std::vector<PendingBatch> RecordAccumulator::close(const std::vector<Partition*>
   for (Partition* const partition : partitions) {
     ONCELOG_ASSERT(partition->open_batch.has_value());
     if (is_full(*partition)) --full_batches_;
-    record_count_ -= partition->callbacks.size();
+    const std::int32_t records = partition->open_batch->record_count();
+    record_count_ -= static_cast<std::size_t>(records);
     const Sequence base = partition->next_sequence;
-    partition->next_sequence =
-        increment_sequence(base, static_cast<std::int32_t>(partition->callbacks.size()));
+    partition->next_sequence = increment_sequence(base, records);
     batches.push_back({partition->name, partition->identity,
                        std::move(*partition->open_batch).finish(), base, partition->next_sequence,
-                       std::exchange(partition->callbacks, {}),
+                       static_cast<std::size_t>(records), std::exchange(partition->callbacks, {}),
                        std::exchange(partition->timestamps, {})});
     partition->open_batch.reset();
   }
@@ -118,7 +127,7 @@ std::vector<PendingBatch> RecordAccumulator::close(const std::vector<Partition*>
 }
 
 void RecordAccumulator::drop_identity(const TopicPartition& name) {
-  Partition& partition = partitions_.at(name);
+  Partition& partition = *partitions_.at({name.topic, name.partition});
   partition.identity = {};
   partition.next_sequence = 0;
 }
@@ -126,7 +135,7 @@ void RecordAccumulator::drop_identity(const TopicPartition& name) {
 void RecordAccumulator::forget(const std::function<bool(const TopicPartition&)>& is_deleted) {
   constexpr std::size_t kPartitionsMin = 16;
   std::erase_if(partitions_, [&](const auto& entry) {
-    return !entry.second.open_batch && is_deleted(entry.first);
+    return !entry.second->open_batch && is_deleted(entry.second->name);
   });
   forget_at_ = std::max(kPartitionsMin, 2 * partitions_.size());
 }

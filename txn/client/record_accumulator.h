@@ -4,8 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <memory>
 #include <optional>
+#include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "oncelog/io.h"
@@ -26,7 +28,7 @@ class RecordAccumulator {
     Sequence next_sequence = 0;
     std::optional<RecordBatchBuilder> open_batch;
     std::int64_t batch_started_ns = 0;
-    std::vector<DeliveryCallback> callbacks;  // of the open batch
+    std::vector<DeliveryCallback> callbacks;  // of the open batch; see PendingBatch
     TimestampSources timestamps;              // likewise
   };
 
@@ -34,7 +36,8 @@ class RecordAccumulator {
   explicit RecordAccumulator(const ProducerOptions& options) : options_(options) {}
 
   /// A partition that is not yet known starts with `identity`.
-  Partition& partition_of(const TopicPartition& name, const ProducerIdentity& identity);
+  Partition& partition_of(std::string_view topic, std::int32_t index,
+                          const ProducerIdentity& identity);
   bool has_room(const Partition& partition, const RecordInput& record) const;
   bool is_full(const Partition& partition) const;
   /// False if the batch certainly has room left after `add`.
@@ -65,8 +68,25 @@ class RecordAccumulator {
   void clear();
 
  private:
+  /// Finds a partition without copying its topic. A key points into its Partition's name.
+  struct NameView {
+    std::string_view topic;
+    std::int32_t partition = 0;
+
+    bool operator==(const NameView&) const = default;
+  };
+  struct NameHash {
+    std::size_t operator()(const NameView& name) const {
+      return std::hash<std::string_view>()(name.topic) + static_cast<std::size_t>(name.partition);
+    }
+  };
+
+  const RecordInput& with_timestamp(const RecordInput& record, TimestampSources& sources,
+                                    Clock& clock);
+
   const ProducerOptions& options_;
-  std::map<TopicPartition, Partition> partitions_;
+  std::unordered_map<NameView, std::unique_ptr<Partition>, NameHash> partitions_;
+  RecordInput stamped_;  // valid only during `add`; kept for the capacity of its headers
   std::size_t forget_at_ = 0;
   std::vector<Partition*> open_;
   std::size_t full_batches_ = 0;

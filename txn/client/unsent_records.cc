@@ -32,7 +32,7 @@ void UnsentRecords::on_destroyed(const std::vector<PendingBatch>& batches) {
   for (const PendingBatch& batch : batches) {
     if (!batch.outcome || batch.outcome->ok()) continue;
     if (cause == nullptr) cause = &batch.outcome->error();
-    records += batch.callbacks.size();
+    records += batch.record_count;
   }
   if (cause == nullptr || records <= reported_) return;
   const Error error = describe(records - reported_, *cause);

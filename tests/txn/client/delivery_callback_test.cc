@@ -54,6 +54,19 @@ TEST_F(DeliveryCallbacks, CanSendToAPartitionOfTheSameFlush) {
   EXPECT_EQ(offsets_, (Offsets{0, 1}));
 }
 
+TEST_F(DeliveryCallbacks, GetTheirOwnOffsetsAmongRecordsWithoutOne) {
+  open({});
+
+  for (int batch = 0; batch < 2; ++batch) {
+    for (int i = 0; i < 6; ++i)
+      ASSERT_OK(producer_->send(kA, {.value = "v"}, i == 1 || i == 3 ? record_offset() : nullptr));
+    ASSERT_OK(producer_->flush());
+  }
+
+  EXPECT_EQ(offsets_, (Offsets{1, 3, 7, 9}));
+  EXPECT_EQ(values("a"), Values(12, "v"));
+}
+
 TEST_F(DeliveryCallbacks, AddTheirRecordsToTheTransactionThatIsCommitting) {
   open({.transactional_id = "tx"});
   ASSERT_OK(producer_->send(kA, {.value = "first"}, send_to(kB, "added")));
