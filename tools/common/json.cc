@@ -6,6 +6,7 @@
 #include <bit>
 #include <charconv>
 #include <cstring>
+#include <span>
 
 #include <nlohmann/json.hpp>
 
@@ -144,33 +145,57 @@ struct Printer {
   }
 };
 
-/// Builds a Json from the parser's events. Depth is bounded, because values are printed and
-/// compared by recursion.
+/// Overwrites a Json with the parser's events, keeping the strings, arrays and objects that are
+/// already in the right place. Depth is bounded, because values are printed and compared by
+/// recursion.
 class Builder final : public nlohmann::json_sax<nlohmann::json> {
  public:
-  bool null() override { return add(Json()); }
-  bool boolean(bool value) override { return add(Json(value)); }
-  bool number_integer(std::int64_t value) override { return add(Json(value)); }
+  explicit Builder(Json& root) : root_(root) {}
+
+  bool null() override { return add(nullptr); }
+  bool boolean(bool value) override { return add(value); }
+  bool number_integer(std::int64_t value) override { return add(value); }
   bool number_unsigned(std::uint64_t value) override {
     if (value > INT64_MAX) return fail("integer is outside the signed 64-bit range");
-    return add(Json(value));
+    return add(value);
   }
   bool number_float(double value, const std::string& text) override {
     if (text.find_first_of(".eE") == std::string::npos)
       return fail("integer is outside the signed 64-bit range");
-    return add(Json(value));
+    return add(value);
   }
-  bool string(std::string& value) override { return add(Json(std::move(value))); }
+  bool string(std::string& value) override {
+    Json& slot = next_slot();
+    if (std::string* const old = slot.mutable_string();
+        old != nullptr && value.size() <= old->capacity()) {
+      *old = value;
+    } else {
+      slot = std::move(value);
+    }
+    return true;
+  }
   bool binary(nlohmann::json::binary_t& /*value*/) override {
     return fail("unsupported binary value");
   }
-  bool start_object(std::size_t /*count*/) override { return open(Json(Json::Object{})); }
-  bool start_array(std::size_t /*count*/) override { return open(Json(Json::Array{})); }
-  bool end_object() override { return close(); }
-  bool end_array() override { return close(); }
+  bool start_object(std::size_t /*count*/) override {
+    Json& slot = next_slot();
+    if (!slot.is_object()) slot = Json::Object();
+    return open({slot.mutable_members(), nullptr, 0});
+  }
+  bool start_array(std::size_t /*count*/) override {
+    Json& slot = next_slot();
+    if (!slot.is_array()) slot = Json::Array();
+    return open({nullptr, slot.mutable_items(), 0});
+  }
+  bool end_object() override { return close(*innermost().members); }
+  bool end_array() override { return close(*innermost().items); }
   bool key(std::string& name) override {
-    if (open_.back().value.find(name) != nullptr) return fail("duplicate key " + name);
-    open_.back().name = std::move(name);
+    Json::Object& members = *innermost().members;
+    const std::size_t count = innermost().count;
+    if (std::ranges::count(std::span(members).first(count), name, &Json::Member::first) > 0)
+      return fail("duplicate key " + name);
+    if (count == members.size()) members.emplace_back();
+    if (members[count].first != name) members[count].first = name;
     return true;
   }
   bool parse_error(std::size_t position, const std::string& /*token*/,
@@ -178,43 +203,49 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
     return fail("invalid JSON at byte " + std::to_string(position));
   }
 
-  Json take() { return std::move(root_); }
   const std::string& message() const { return message_; }
 
  private:
   static constexpr std::size_t kDepthMax = 64;
+  /// An object or an array. Its elements from `count` on are left from the previous value.
   struct Open {
-    Json value;
-    std::string name;  ///< of the member that comes next
+    Json::Object* members;
+    Json::Array* items;
+    std::size_t count;
   };
 
   bool fail(std::string message) {
     if (message_.empty()) message_ = std::move(message);
     return false;
   }
-  bool open(Json value) {
-    if (open_.size() == kDepthMax) return fail("nested too deeply");
-    open_.push_back(Open{std::move(value), {}});
+  Open& innermost() { return open_[depth_ - 1]; }
+  bool open(const Open& container) {
+    if (depth_ == kDepthMax) return fail("nested too deeply");
+    open_[depth_++] = container;
     return true;
   }
-  bool close() {
-    Json value = std::move(open_.back().value);
-    open_.pop_back();
-    return add(std::move(value));
+  template <class Elements>
+  bool close(Elements& elements) {
+    elements.resize(open_[--depth_].count);
+    return true;
   }
-  bool add(Json value) {
-    if (open_.empty()) {
-      root_ = std::move(value);
-    } else if (Json& parent = open_.back().value; parent.is_object()) {
-      parent.mutable_members()->emplace_back(open_.back().name, std::move(value));
-    } else {
-      parent.mutable_items()->push_back(std::move(value));
-    }
+  /// The place of the next value. Its address is stable until its parent gets another element.
+  Json& next_slot() {
+    if (depth_ == 0) return root_;
+    Open& parent = innermost();
+    if (parent.members != nullptr) return (*parent.members)[parent.count++].second;
+    if (parent.count == parent.items->size()) parent.items->emplace_back();
+    return (*parent.items)[parent.count++];
+  }
+  template <class Scalar>
+  bool add(Scalar value) {
+    next_slot() = value;
     return true;
   }
 
-  Json root_;
-  std::vector<Open> open_;
+  Json& root_;
+  std::array<Open, kDepthMax> open_{};
+  std::size_t depth_ = 0;
   std::string message_;
 };
 
@@ -320,12 +351,17 @@ std::string to_exact_text(const Json& value) {
   return out;
 }
 
+Status parse_json_into(std::string_view text, Json& value) {
+  Builder builder(value);
+  if (nlohmann::json::sax_parse(text.begin(), text.end(), &builder)) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    builder.message().empty() ? "invalid JSON" : builder.message());
+}
+
 Result<Json> parse_json(std::string_view text) {
-  Builder builder;
-  if (!nlohmann::json::sax_parse(text.begin(), text.end(), &builder))
-    return make_error(ErrorCode::kInvalidArgument,
-                      builder.message().empty() ? "invalid JSON" : builder.message());
-  return builder.take();
+  Json value;
+  ONCELOG_TRY(parse_json_into(text, value));
+  return value;
 }
 
 }  // namespace oncelog::tools

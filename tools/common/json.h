@@ -63,6 +63,7 @@ class Json {
   /// Empty when it is no array (no object).
   const Array& items() const;
   const Object& members() const;
+  std::string* mutable_string() { return std::get_if<std::string>(&value_); }
   Array* mutable_items() { return std::get_if<Array>(&value_); }
   Object* mutable_members() { return std::get_if<Object>(&value_); }
 
@@ -100,5 +101,8 @@ bool append_quoted(std::string_view text, std::string& out);
 /// kInvalidArgument with the byte at which the text stops being JSON. Integers beyond 64 bits
 /// and names used twice in one object are refused.
 Result<Json> parse_json(std::string_view text);
+/// As `parse_json`, but overwrites `value` and reuses its memory, so that a series of similar texts
+/// allocates no tree. After an error, the content of `value` is unspecified.
+Status parse_json_into(std::string_view text, Json& value);
 
 }  // namespace oncelog::tools

@@ -41,6 +41,41 @@ TEST(Json, RefusesDeepNestingInsteadOfRecursing) {
   EXPECT_FALSE(parse_json(std::string(100'000, '[')).ok());
 }
 
+TEST(Json, ParsesIntoAValueOfAnyOtherShape) {
+  const std::vector<std::string> texts{R"({"a":"a text that needs the heap","b":[1,[2],{"c":3}]})",
+                                       R"({"b":"x","a":[[]]})",
+                                       R"({"a":{"a":null}})",
+                                       R"(["a",["b","c"],{}])",
+                                       R"([["d"]])",
+                                       "{}",
+                                       "[]",
+                                       R"("")",
+                                       "1.5"};
+
+  for (const std::string& previous : texts) {
+    for (const std::string& text : texts) {
+      Json value = parse_json(previous).value();
+
+      ASSERT_TRUE(parse_json_into(text, value).ok()) << text << " after " << previous;
+      EXPECT_EQ(to_text(value), text) << "after " << previous;
+    }
+  }
+}
+
+TEST(Json, ParsesASimilarTextIntoTheSameMemory) {
+  Json value = parse_json(R"({"a":["a text that needs the heap"]})").value();
+  const void* const memory = value["a"].items().at(0).as_string().data();
+
+  ASSERT_TRUE(parse_json_into(R"({"a":["another text on the heap"]})", value).ok());
+
+  EXPECT_EQ(value["a"].items().at(0).as_string().data(), memory);
+}
+
+TEST(Json, AcceptsExactly64LevelsOfNesting) {
+  EXPECT_TRUE(parse_json(std::string(64, '[') + std::string(64, ']')).ok());
+  EXPECT_FALSE(parse_json(std::string(65, '[') + std::string(65, ']')).ok());
+}
+
 TEST(Json, ReplacesBytesThatAreNoUtf8) {
   EXPECT_EQ(to_text(Json("a\xff\xc3\xa9\xed\xa0\x80")),
             "\"a\xef\xbf\xbd\xc3\xa9\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\"");

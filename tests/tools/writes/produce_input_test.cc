@@ -57,9 +57,9 @@ TEST(RecordJson, RestoresEverySequenceOfTwoBytesAndTheLimitsOfUtf8) {
     append_record_json(line, record);
     const Result<Json> json = parse_json(line);
     ASSERT_OK(json);
-    const Result<ParsedRecord> restored = record_from_json(*json);
-    ASSERT_OK(restored);
-    ASSERT_EQ(restored->value, sample);
+    JsonRecord restored;
+    ASSERT_OK(record_from_json(*json, restored));
+    ASSERT_EQ(restored.input.value, sample) << line;
   }
 }
 
@@ -86,6 +86,27 @@ TEST_F(ProduceInput, RoundTripsTombstonesHeadersTimestampsAndBinaryData) {
   EXPECT_EQ(contents("copy/t-0/00000000000000000000.log"),
             contents("own/t-0/00000000000000000000.log"));
   EXPECT_EQ(run("consume copy/t-0 --keys --from 2"), std::string("\xff\t\0\x96\n", 5));
+}
+
+TEST_F(ProduceInput, AJsonLineKeepsNothingOfThePreviousOne) {
+  const std::string large(300'000, 'x');
+  produce(R"({"timestamp":1,"keyBase64":"YQ==","value":"first","headers":[["a","b"],["c","d"]]}
+{"timestamp":2,"value":"2","headers":[["e",null]]}
+{"timestamp":3,"value":")" +
+              large + R"("}
+{"value":null,"key":"k","timestamp":4}
+{"valueBase64":"","timestamp":5}
+)",
+          "--input-format json");
+
+  EXPECT_EQ(stored_json("own/t-0"),
+            R"({"offset":0,"timestamp":1,"key":"a","value":"first","headers":[["a","b"],["c","d"]]}
+{"offset":1,"timestamp":2,"key":null,"value":"2","headers":[["e",null]]}
+{"offset":2,"timestamp":3,"key":null,"value":")" +
+                large + R"(","headers":[]}
+{"offset":3,"timestamp":4,"key":"k","value":null,"headers":[]}
+{"offset":4,"timestamp":5,"key":null,"value":"","headers":[]}
+)");
 }
 
 TEST_F(ProduceInput, DumpShowsARecordInEachForm) {

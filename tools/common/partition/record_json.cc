@@ -2,9 +2,10 @@
 #include "tools/common/partition/record_json.h"
 
 #include <algorithm>
-#include <array>
+#include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "storage/base/base64.h"
 #include "tools/common/text.h"
@@ -12,9 +13,27 @@
 namespace oncelog::tools {
 namespace {
 
-constexpr auto kRecordMembers =
-    std::to_array<std::string_view>({"offset", "timestamp", "key", "keyBase64", "value",
-                                     "valueBase64", "headers", "headersBase64"});
+using OptionalText = std::optional<std::string_view>;
+
+/// A field of a record in its two forms. An absent member is a null pointer.
+struct FieldMembers {
+  std::string_view name;
+  std::string_view base64_name;
+  const Json* shown = nullptr;
+  const Json* encoded = nullptr;
+
+  /// Returns false if the member belongs to another field.
+  bool take(const Json::Member& member) {
+    if (member.first == name) {
+      shown = &member.second;
+    } else if (member.first == base64_name) {
+      encoded = &member.second;
+    } else {
+      return false;
+    }
+    return true;
+  }
+};
 
 /// Returns false if the bytes are shown as text and are not UTF-8.
 bool append_bytes_json(std::string& out, const OptionalBytes& bytes, BytesForm form) {
@@ -26,7 +45,7 @@ bool append_bytes_json(std::string& out, const OptionalBytes& bytes, BytesForm f
   return append_quoted({reinterpret_cast<const char*>(bytes->data()), bytes->size()}, out);
 }
 
-Json string_or_null(const std::optional<std::string>& bytes) {
+Json string_or_null(const OptionalText& bytes) {
   return bytes ? Json(*bytes) : Json();
 }
 
@@ -34,63 +53,83 @@ Error invalid_member(std::string_view name, std::string_view problem) {
   return make_error(ErrorCode::kInvalidArgument, text("\"{}\" {}", name, problem));
 }
 
-Error contradiction(const std::string& name) {
-  return invalid_member(name,
-                        text("differs from \"{}Base64\"; remove the one that is outdated", name));
+Error contradiction(const FieldMembers& field) {
+  return invalid_member(
+      field.name, text("differs from \"{}\"; remove the one that is outdated", field.base64_name));
 }
 
-Result<std::optional<std::string>> bytes_from_json(const Json& json, BytesForm form,
-                                                   std::string_view name) {
-  if (json.is_null()) return std::optional<std::string>();
-  if (!json.is_string()) {
+/// `out` points into `json`, or into `record.decoded`.
+Status bytes_from_json(const Json& json, BytesForm form, std::string_view name, JsonRecord& record,
+                       OptionalText& out) {
+  if (json.is_null()) {
+    out.reset();
+  } else if (!json.is_string()) {
     return invalid_member(
         name, text("needs a string or null, not {}", to_exact_text(json).substr(0, 40)));
+  } else if (form == BytesForm::kText) {
+    out = json.as_string();
+  } else {
+    auto decoded = decode_base64(json.as_string());
+    if (!decoded) return invalid_member(name, "is not valid base64");
+    const std::vector<std::byte>& kept = record.decoded.emplace_back(*std::move(decoded));
+    out.emplace(reinterpret_cast<const char*>(kept.data()), kept.size());
   }
-  if (form == BytesForm::kText) return std::optional<std::string>(json.as_string());
-  const auto decoded = decode_base64(json.as_string());
-  if (!decoded) return invalid_member(name, "is not valid base64");
-  return std::make_optional<std::string>(reinterpret_cast<const char*>(decoded->data()),
-                                         decoded->size());
+  return {};
 }
 
 /// The base64 form wins. The text is only compared, so that an edit of it is not silently lost.
-Result<std::optional<std::string>> read_key_or_value(const Json& json, const std::string& name) {
-  const Json* const encoded = json.find(name + "Base64");
-  if (encoded == nullptr) return bytes_from_json(json[name], BytesForm::kText, name);
-  ONCELOG_TRY_ASSIGN(auto bytes, bytes_from_json(*encoded, BytesForm::kBase64, name + "Base64"));
-  const Json* const shown = json.find(name);
-  if (shown != nullptr && to_text(*shown) != to_text(string_or_null(bytes)))
-    return contradiction(name);
-  return bytes;
+Status read_key_or_value(const FieldMembers& field, JsonRecord& record, OptionalText& out) {
+  out.reset();
+  if (field.encoded == nullptr) {
+    if (field.shown == nullptr) return {};
+    return bytes_from_json(*field.shown, BytesForm::kText, field.name, record, out);
+  }
+  ONCELOG_TRY(bytes_from_json(*field.encoded, BytesForm::kBase64, field.base64_name, record, out));
+  if (field.shown != nullptr && to_text(*field.shown) != to_text(string_or_null(out)))
+    return contradiction(field);
+  return {};
 }
 
-Result<std::vector<ParsedRecord::Header>> headers_from_json(const Json& json, BytesForm form,
-                                                            std::string_view name) {
+Status headers_from_json(const Json& json, BytesForm form, std::string_view name,
+                         JsonRecord& record) {
   const auto is_pair = [](const Json& item) {
     return item.items().size() == 2 && item.items().front().is_string();
   };
   if (!json.is_null() && !(json.is_array() && std::ranges::all_of(json.items(), is_pair)))
     return invalid_member(name, "must be an array of [name, value] pairs");
-  std::vector<ParsedRecord::Header> headers;
   for (const Json& pair : json.items()) {
-    ONCELOG_TRY_ASSIGN(auto key, bytes_from_json(pair.items().front(), form, name));
-    ONCELOG_TRY_ASSIGN(auto value, bytes_from_json(pair.items().back(), form, name));
-    headers.emplace_back(std::move(key).value_or(""), std::move(value));
+    RecordHeaderInput& header = record.input.headers.emplace_back();
+    OptionalText key;
+    ONCELOG_TRY(bytes_from_json(pair.items().front(), form, name, record, key));
+    ONCELOG_TRY(bytes_from_json(pair.items().back(), form, name, record, header.value));
+    header.key = key.value_or("");
   }
-  return headers;
+  return {};
 }
 
-Result<std::vector<ParsedRecord::Header>> read_header_members(const Json& json) {
-  const Json* const encoded = json.find("headersBase64");
-  if (encoded == nullptr) return headers_from_json(json["headers"], BytesForm::kText, "headers");
-  ONCELOG_TRY_ASSIGN(auto headers,
-                     headers_from_json(*encoded, BytesForm::kBase64, "headersBase64"));
+Status read_header_members(const FieldMembers& field, JsonRecord& record) {
+  record.input.headers.clear();
+  if (field.encoded == nullptr) {
+    if (field.shown == nullptr) return {};
+    return headers_from_json(*field.shown, BytesForm::kText, field.name, record);
+  }
+  ONCELOG_TRY(headers_from_json(*field.encoded, BytesForm::kBase64, field.base64_name, record));
   Json as_text = Json::array();
-  for (const ParsedRecord::Header& header : headers)
-    as_text.push(Json::array({header.first, string_or_null(header.second)}));
-  const Json* const shown = json.find("headers");
-  if (shown != nullptr && to_text(*shown) != to_text(as_text)) return contradiction("headers");
-  return headers;
+  for (const RecordHeaderInput& header : record.input.headers)
+    as_text.push(Json::array({header.key, string_or_null(header.value)}));
+  if (field.shown != nullptr && to_text(*field.shown) != to_text(as_text))
+    return contradiction(field);
+  return {};
+}
+
+Status read_timestamp_member(const Json& timestamp, JsonRecord& record) {
+  record.has_timestamp = !timestamp.is_null();
+  record.input.timestamp_ms = timestamp.as_integer(kNoTimestamp);
+  if (timestamp.is_null() || (timestamp.is_integer() && record.input.timestamp_ms >= kNoTimestamp))
+    return {};
+  return invalid_member("timestamp",
+                        text("needs whole milliseconds since 1970, or -1 for none, not {}",
+                             to_exact_text(timestamp).substr(0, 40)));
 }
 
 }  // namespace
@@ -143,30 +182,28 @@ bool is_consume_summary(const Json& json) {
          json["facts"].is_object();
 }
 
-Result<ParsedRecord> record_from_json(const Json& json) {
+Status record_from_json(const Json& json, JsonRecord& record) {
   if (!json.is_object())
     return make_error(ErrorCode::kInvalidArgument, "expected one JSON object per line");
+  FieldMembers key{"key", "keyBase64"};
+  FieldMembers value{"value", "valueBase64"};
+  FieldMembers headers{"headers", "headersBase64"};
   for (const Json::Member& member : json.members()) {
-    if (std::ranges::count(kRecordMembers, member.first) > 0) continue;
+    const std::string_view name = member.first;
+    if (name == "offset" || name == "timestamp" || key.take(member) || value.take(member) ||
+        headers.take(member))
+      continue;
     return invalid_member(member.first,
                           "is not one of key, value, headers and timestamp; to store each line as "
                           "a value, omit --input-format");
   }
-  if (json.find("value") == nullptr && json.find("valueBase64") == nullptr)
+  if (value.shown == nullptr && value.encoded == nullptr)
     return invalid_member("value", "is missing; use null for a tombstone");
-  ParsedRecord record;
-  if (const Json& timestamp = json["timestamp"]; !timestamp.is_null()) {
-    if (!timestamp.is_integer() || timestamp.as_integer() < kNoTimestamp) {
-      return invalid_member("timestamp",
-                            text("needs whole milliseconds since 1970, or -1 for none, not {}",
-                                 to_exact_text(timestamp).substr(0, 40)));
-    }
-    record.timestamp_ms = timestamp.as_integer();
-  }
-  ONCELOG_TRY_ASSIGN(record.key, read_key_or_value(json, "key"));
-  ONCELOG_TRY_ASSIGN(record.value, read_key_or_value(json, "value"));
-  ONCELOG_TRY_ASSIGN(record.headers, read_header_members(json));
-  return record;
+  record.decoded.clear();
+  ONCELOG_TRY(read_timestamp_member(json["timestamp"], record));
+  ONCELOG_TRY(read_key_or_value(key, record, record.input.key));
+  ONCELOG_TRY(read_key_or_value(value, record, record.input.value));
+  return read_header_members(headers, record);
 }
 
 }  // namespace oncelog::tools

@@ -3,10 +3,9 @@
 // FORMAT  see docs/reference/cli.md#records-as-json.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "oncelog/record_batch.h"
@@ -16,14 +15,11 @@
 
 namespace oncelog::tools {
 
-/// A record that owns its bytes.
-struct ParsedRecord {
-  using Header = std::pair<std::string, std::optional<std::string>>;
-
-  std::optional<TimestampMs> timestamp_ms;
-  std::optional<std::string> key;
-  std::optional<std::string> value;
-  std::vector<Header> headers;
+/// A record that points into its JSON value, or into `decoded`.
+struct JsonRecord {
+  RecordInput input;
+  bool has_timestamp = false;
+  std::vector<std::vector<std::byte>> decoded;  ///< the fields that were in base64
 };
 
 enum class BytesForm : std::uint8_t { kText, kBase64 };
@@ -40,9 +36,10 @@ bool append_headers_json(std::string& out, const RecordView& record, BytesForm n
 bool is_consume_summary(const Json& json);
 
 /// The inverse of `append_record_json`. Only the value is required, and the offset is ignored.
+/// Overwrites `record` and reuses its memory. After an error, its content is unspecified.
 ///
 /// Errors:
 /// - kInvalidArgument: a member is unknown or invalid, or contradicts its base64 form.
-Result<ParsedRecord> record_from_json(const Json& json);
+Status record_from_json(const Json& json, JsonRecord& record);
 
 }  // namespace oncelog::tools

@@ -9,6 +9,9 @@ namespace oncelog::tools {
 namespace {
 
 constexpr const RecordInput* kNoInputRecord = nullptr;
+/// Lines reuse one JSON tree, whose strings never shrink. It is freed after this much input, so a
+/// large record is freed before the next line is read.
+constexpr std::size_t kReusedJsonBytesMax = 256 << 10;
 constexpr std::string_view kUtf8ByteOrderMark = "\xef\xbb\xbf";
 
 /// UTF-32 in little-endian order starts like UTF-16.
@@ -20,7 +23,8 @@ bool has_wide_byte_order_mark(std::string_view line) {
 bool is_consume_record(std::string_view line) {
   if (!line.starts_with(R"({"offset":)")) return false;
   const Result<Json> json = parse_json(line);
-  return json.ok() && record_from_json(*json).ok();
+  JsonRecord record;
+  return json.ok() && record_from_json(*json, record).ok();
 }
 
 }  // namespace
@@ -46,8 +50,12 @@ std::string unescape_separator(std::string_view separator) {
 }
 
 Result<const RecordInput*> RecordParser::next() {
-  from_json_.reset();
   while (true) {
+    if (json_bytes_ > kReusedJsonBytesMax) {
+      from_json_ = {};
+      json_ = {};
+      json_bytes_ = 0;
+    }
     lines_.release_line();
     ONCELOG_TRY_ASSIGN(const std::optional<std::string_view> line, lines_.next());
     if (!line) return kNoInputRecord;
@@ -83,20 +91,17 @@ Result<const RecordInput*> RecordParser::parse(std::string_view line) {
 
 Result<const RecordInput*> RecordParser::parse_json_line(std::string_view line) {
   if (line.find_first_not_of(" \t\r") == std::string_view::npos) return kNoInputRecord;
-  const Result<Json> json = parse_json(line);
-  if (!json.ok()) {
+  json_bytes_ += line.size();
+  if (const Status parsed = parse_json_into(line, json_); !parsed.ok()) {
     return make_error(ErrorCode::kInvalidArgument,
                       text("{}; expected one JSON object per line, and this line starts with '{}'",
-                           json.error().message, line.substr(0, 40)));
+                           parsed.error().message, line.substr(0, 40)));
   }
   lines_.release_line();
-  if (is_consume_summary(*json)) return kNoInputRecord;
-  ONCELOG_TRY_ASSIGN(ParsedRecord read, record_from_json(*json));
-  const ParsedRecord& parsed = from_json_.emplace(std::move(read));
-  record_ = {parsed.timestamp_ms.value_or(clock_.wall_ms()), parsed.key, parsed.value};
-  for (const ParsedRecord::Header& header : parsed.headers)
-    record_.headers.push_back({header.first, header.second});
-  return &std::as_const(record_);
+  if (is_consume_summary(json_)) return kNoInputRecord;
+  ONCELOG_TRY(record_from_json(json_, from_json_));
+  if (!from_json_.has_timestamp) from_json_.input.timestamp_ms = clock_.wall_ms();
+  return &std::as_const(from_json_.input);
 }
 
 const RecordInput* RecordParser::split(std::string_view line) {

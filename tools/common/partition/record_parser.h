@@ -1,8 +1,8 @@
 // Turns the input lines of `produce` into records.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,8 +64,10 @@ class RecordParser {
   Clock& clock_;
   const InputFormat format_;
   const std::string key_separator_;
-  RecordInput record_;  // points into the line or into `from_json_`
-  std::optional<ParsedRecord> from_json_;
+  RecordInput record_;  // points into the line
+  Json json_;
+  JsonRecord from_json_;        // points into `json_`
+  std::size_t json_bytes_ = 0;  // of the lines that have been parsed into `json_`
   std::int64_t line_ = 0;
   Occurrences without_separator_;
   Occurrences with_carriage_return_;
