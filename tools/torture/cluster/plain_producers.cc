@@ -53,8 +53,10 @@ void IdempotentProducer::add_batches() {
 }
 
 void IdempotentProducer::add_batch() {
-  auto [id, bytes] =
-      ledger_.new_batch(partition_.topic, {.producer = identity_, .base_sequence = next_sequence_});
+  // A follower hashes a compressed batch only when it needs the hash.
+  const Codec codec = sent_.size() % 2 == 0 ? Codec::kNone : Codec::kLz4;
+  auto [id, bytes] = ledger_.new_batch(
+      partition_.topic, {.producer = identity_, .base_sequence = next_sequence_, .codec = codec});
   next_sequence_ += RecordBatchView::parse(bytes)->header().record_count;
   sent_.push_back(id);
   window_.push_back({id, std::move(bytes)});

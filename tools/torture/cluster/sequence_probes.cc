@@ -2,12 +2,32 @@
 #include "tools/torture/cluster/sequence_probes.h"
 
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/replication/replica_manager.h"
 
 namespace oncelog::tools::broker::simulation {
+namespace {
+
+/// REQUIRES: `bytes` are a producer's valid batch, without a transaction.
+std::vector<std::byte> with_zstd(std::span<const std::byte> bytes) {
+  const RecordBatchView batch = RecordBatchView::parse(bytes).value();
+  const BatchHeader& header = batch.header();
+  RecordBatchBuilder builder({.producer = {header.producer_id, header.producer_epoch},
+                              .base_sequence = header.base_sequence,
+                              .codec = Codec::kZstd});
+  const Records read = read_records(batch).value();
+  for (const RecordView& record : read.records)
+    builder.add({.timestamp_ms = record.timestamp,
+                 .key = record.key_string(),
+                 .value = record.value_string()});
+  const Buffer built = std::move(builder).finish();
+  return {built.bytes().begin(), built.bytes().end()};
+}
+
+}  // namespace
 
 SequenceProbes::SequenceProbes(RunContext& run, TopicPartition partition)
     : run_(run),
@@ -48,8 +68,11 @@ void SequenceProbes::retry(NodeId node, const Original& original) {
                   result.base_offset, original.offset, to_string(partition_));
     });
   };
-  client_.wire().send<ProduceResponse>({node, api::kProduce, 12},
-                                       produce_request(partition_, original.bytes), received);
+  const bool changes_codec = original.offset % 2 == 0;
+  client_.wire().send<ProduceResponse>(
+      {node, api::kProduce, 12},
+      produce_request(partition_, changes_codec ? with_zstd(original.bytes) : original.bytes),
+      received);
 }
 
 void SequenceProbes::reuse_sequence(NodeId node, const Original& original) {

@@ -12,8 +12,8 @@
 
 namespace oncelog::tools::broker::simulation {
 
-/// With the same records, a batch must get its original offset, even if that has been deleted. With
-/// other records, it must be refused.
+/// With the same records in any codec, a batch must get its original offset, even if that has been
+/// deleted. With other records, it must be refused.
 class SequenceProbes {
  public:
   SequenceProbes(RunContext& run, TopicPartition partition);
