@@ -174,6 +174,7 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 
 # The copier behind backups, restores and moves.
 oncelog_add_tests(oncelog_copy_tests unit
+  copy/backup_cost_test.cc
   copy/directory_backup_test.cc
   copy/directory_source_test.cc
   copy/log_copy_test.cc

@@ -153,6 +153,66 @@ TEST_P(FormerFollower, UsesTheHashesThatEarlierReleasesStoredForCompressedBatche
   expect_refused({.value = "w"});
 }
 
+TEST_P(FormerFollower, StillDecidesAfterDeleteRecords) {
+  follow();
+  ASSERT_OK(log_->delete_records(3));  // inside a batch
+  ASSERT_OK(log_->delete_records(kEnd - 11));
+  lead();
+
+  expect_records_decide();
+}
+
+TEST_P(FormerFollower, StillDecidesAfterRetention) {
+  options_.retention_bytes = 1;
+  follow();
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(log_->flush());
+  restart(store_, log_, Restart::kClean, options_);  // the sidecar now has the placeholders
+  ASSERT_OK(log_->set_high_watermark(kEnd));
+  ASSERT_OK(log_->apply_retention());
+  ASSERT_GT(log_->state().value().segments.front().base_offset, 0);
+  lead();
+
+  expect_records_decide();
+}
+
+TEST_P(FormerFollower, StillDecidesAfterCompaction) {
+  options_.cleanup_compact = true;
+  follow();
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(log_->compact());
+  ASSERT_EQ(read_offsets(*log_, Isolation::kLogEnd), (Offsets{kEnd - 2, kEnd - 1}));
+  lead();
+
+  expect_records_decide();
+}
+
+TEST_P(FormerFollower, RebuildsTheHashesOfDeletedBatchesWithoutItsSidecar) {
+  options_.segment_bytes = 1 << 20;
+  follow();
+  ASSERT_OK(log_->delete_records(kEnd - 10));
+  const std::string path = log_->directory() + "/oncelog.sidecar";
+  ASSERT_OK(log_->close());
+  ASSERT_OK(store_.disk().write_file(path, {}));
+  log_ = store_.open_log(options_);
+  lead();
+
+  expect_records_decide();
+}
+
+TEST_P(FormerFollower, DeletesRecordsThatItCannotRead) {
+  follow();
+  lead();
+  ASSERT_OK(log_->set_high_watermark(kEnd));
+  ASSERT_OK(store_.faults().add({.on = FaultPoint::kRead, .times = -1}));
+
+  ASSERT_OK(log_->delete_records(2));
+
+  store_.faults().clear();
+  EXPECT_EQ(refusal(*log_, build({})), ErrorCode::kBusy);
+  EXPECT_EQ(refusal(*log_, build({.value = "w"})), ErrorCode::kBusy);
+}
+
 INSTANTIATE_TEST_SUITE_P(, FormerFollower, ::testing::ValuesIn(kRestarts));
 
 }  // namespace

@@ -67,7 +67,8 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
       writer_(writer),
       roller_(roller),
       checkpoint_scheduler_(checkpoint_scheduler),
-      swapper_(swapper) {}
+      swapper_(swapper),
+      hasher_(log, writer, checkpoint_scheduler) {}
 
 /// Only segments that end at or below this offset may be replaced.
 Offset Compactor::compactable_end() const {
@@ -170,6 +171,8 @@ Task<Result<CompactionResult>> Compactor::compact(CompactionRequest request) {
     nothing.cleaned_from = nothing.cleaned_to = nothing.cleanable_to = run.range.first_dirty;
     co_return nothing;
   }
+  ONCELOG_CO_TRY(co_await hasher_.hash_below(run.range.end));
+  ONCELOG_CO_TRY(check_compaction(run));
   ONCELOG_CO_TRY(co_await start_cleaner(run));
   Result<CompactionResult> result = co_await clean_and_swap(run);
   const Status status = result.status();

@@ -32,6 +32,7 @@
 #include "txn/log/compaction/cleaner.h"
 #include "txn/log/maintenance/checkpoint_scheduler.h"
 #include "txn/log/maintenance/compaction_followers.h"
+#include "txn/log/maintenance/recent_batch_hasher.h"
 #include "txn/log/maintenance/segment_swapper.h"
 #include "txn/log/segment/segment_set.h"
 #include "txn/log/state/background_tasks.h"
@@ -120,6 +121,7 @@ class Compactor {
   SegmentRoller& roller_;
   CheckpointScheduler& checkpoint_scheduler_;
   SegmentSwapper& swapper_;
+  RecentBatchHasher hasher_;
   CompactionFollowers followers_;
 
   Offset last_roll_ = kNoOffset;

@@ -129,7 +129,8 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       reaper_(reaper),
       copy_(copy),
       checkpoints_(checkpoints),
-      producers_(log, derived_files, writer, checkpoints) {}
+      producers_(log, derived_files, writer, checkpoints),
+      hasher_(log, writer, checkpoints) {}
 
 /// Batches that are only in the journal have not changed the time of their segment's file yet.
 bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) const {
@@ -564,6 +565,7 @@ Task<Status> Retention::raise_log_start(Offset start, bool defers_checkpoint) {
   ONCELOG_ASSERT(lifecycle_.is_open());
   const ManifestCopy::Ptr copy = copy_.get();
   ONCELOG_ASSERT(!copy || start <= std::max(copy->end, segments_.local_start().offset));
+  ONCELOG_CO_TRY(co_await hasher_.hash_below(start));
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
     if (defers_checkpoint) return derived_files_.append_log_start(start, done);
     derived_files_.save_log_start(segments_.local_start().offset, start, done);

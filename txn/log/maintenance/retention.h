@@ -28,6 +28,7 @@
 #include "txn/log/maintenance/checkpoint_scheduler.h"
 #include "txn/log/maintenance/file_reaper.h"
 #include "txn/log/maintenance/producer_keeper.h"
+#include "txn/log/maintenance/recent_batch_hasher.h"
 #include "txn/log/remote/manifest_copy.h"
 #include "txn/log/segment/segment_set.h"
 #include "txn/log/state/background_tasks.h"
@@ -115,6 +116,7 @@ class Retention {
   ManifestCopy& copy_;
   CheckpointScheduler& checkpoints_;
   ProducerKeeper producers_;
+  RecentBatchHasher hasher_;
 
   std::set<Offset> unrenamed_;  // base offsets of unlisted segments whose renames have failed
   std::int64_t free_at_ns_ = kNoDeadline;
