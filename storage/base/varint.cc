@@ -2,6 +2,9 @@
 #include "storage/base/varint.h"
 
 #include <algorithm>
+#include <array>
+
+#include "storage/base/varint_encoding.h"
 
 namespace oncelog {
 namespace {
@@ -9,42 +12,20 @@ namespace {
 constexpr std::uint64_t kPayloadMask = 0x7f;
 constexpr unsigned kGroupBits = 7;
 
-std::uint64_t zig_zag(std::int64_t value) noexcept {
-  const auto bits = static_cast<std::uint64_t>(value);
-  return (bits << 1) ^ (value < 0 ? ~std::uint64_t{0} : std::uint64_t{0});
-}
-
-std::size_t group_count(std::uint64_t raw) noexcept {
-  std::size_t out = 1;
-  while (raw > kPayloadMask) {
-    raw >>= kGroupBits;
-    ++out;
-  }
-  return out;
-}
-
-void append_groups(std::vector<std::byte>& out, std::uint64_t raw) {
-  while (raw > kPayloadMask) {
-    out.push_back(static_cast<std::byte>((raw & kPayloadMask) | 0x80U));
-    raw >>= kGroupBits;
-  }
-  out.push_back(static_cast<std::byte>(raw));
-}
-
 }  // namespace
 
-// An int32 has the same zig-zag value in 32 and in 64 bits, so one function serves both widths.
 std::size_t varint_bytes(std::int32_t value) noexcept {
-  return group_count(zig_zag(value));
+  return encoded_varlong_bytes(value);
 }
 std::size_t varlong_bytes(std::int64_t value) noexcept {
-  return group_count(zig_zag(value));
+  return encoded_varlong_bytes(value);
 }
 void append_varint(std::vector<std::byte>& out, std::int32_t value) {
-  append_groups(out, zig_zag(value));
+  append_varlong(out, value);
 }
 void append_varlong(std::vector<std::byte>& out, std::int64_t value) {
-  append_groups(out, zig_zag(value));
+  std::array<std::byte, kVarlongBytesMax> bytes{};
+  out.insert(out.end(), bytes.data(), encode_varlong(value, bytes.data()));
 }
 
 std::optional<std::uint64_t> ByteCursor::groups(std::size_t bytes_max) {
