@@ -7,7 +7,7 @@ namespace oncelog {
 
 void OngoingTxns::start(const OngoingTxn& txn) {
   is_empty_ = false;
-  open_.insert_or_assign(txn.first_offset, txn);
+  open_.insert_or_assign(open_.end(), txn.first_offset, txn);
 }
 
 Offset OngoingTxns::stable_offset_at(const CompletedTxn& txn) const {
@@ -21,8 +21,9 @@ void OngoingTxns::complete(const CompletedTxn& txn) {
   const auto open = open_.find(txn.first_offset);
   if (open == open_.end() || open->second.producer_id != txn.producer_id) return;
   open_.erase(open);
-  unreplicated_.emplace(txn.first_offset, txn.producer_id);
-  unreplicated_by_end_.emplace(txn.last_offset, txn.first_offset);
+  // Without a known high watermark, a replay keeps every transaction. The hints spare it a search.
+  unreplicated_.emplace_hint(unreplicated_.end(), txn.first_offset, txn.producer_id);
+  unreplicated_by_end_.emplace_hint(unreplicated_by_end_.end(), txn.last_offset, txn.first_offset);
 }
 
 void OngoingTxns::remove_completed_below(Offset end) {

@@ -5,7 +5,10 @@
 // checked for its producer epoch, then its coordinator epoch. The checks modify only working
 // copies.
 
+#include <utility>
+
 #include "index/producer_state.h"
+#include "storage/base/assert.h"
 #include "storage/format/sequence.h"
 
 namespace oncelog {
@@ -270,6 +273,21 @@ Result<ProducerDecision> ProducerState::check(std::span<const ProducerInput> bat
   ONCELOG_TRY(check.run(batches));
   if (check.duplicate()) decision = ProducerDecision(*check.duplicate());
   return decision;
+}
+
+ProducerState::Applied ProducerState::replay(const ProducerInput& batch) {
+  if (KnownProducer* const producer = find_continued(batch.header)) {
+    apply_continued(*producer, batch.header);
+    return {};
+  }
+  const CheckContext context{.origin = AppendOrigin::kReplica};
+  ProducerUpdate update;
+  AppendCheck check(*this, context, update);
+  const Status checked = check.run(std::span(&batch, 1));
+  ONCELOG_ASSERT(checked.ok() && !check.duplicate());  // a replica accepts every batch
+  Applied applied = apply(update);
+  applied.notes = std::move(update.notes);
+  return applied;
 }
 
 }  // namespace oncelog

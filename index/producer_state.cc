@@ -95,15 +95,20 @@ void ProducerState::apply_continued(KnownProducer& producer, const BatchHeader& 
 }
 
 ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
+  KnownProducer* last = nullptr;  // most updates have one producer, which is looked up once
+  const auto entry_of = [&](ProducerId id) -> KnownProducer& {
+    if (last == nullptr || last->id != id) last = &producers_.insert(id);
+    return *last;
+  };
   for (const ProducerUpdate::Working& working : update.producers) {
-    KnownProducer& stored = producers_.insert(working.producer_id);
+    KnownProducer& stored = entry_of(working.producer_id);
     stored.epoch = working.epoch;
     stored.coordinator_epoch = working.coordinator_epoch;
     stored.last_timestamp = working.last_timestamp;
     stored.set_activity(working.txn_first_offset, update.append_ms);
   }
   for (const ProducerUpdate::CacheChange& change : update.batches) {
-    KnownProducer& stored = producers_.insert(change.producer_id);
+    KnownProducer& stored = entry_of(change.producer_id);
     if (change.clears_cache()) stored.clear_batches();
     if (!change.clears_cache()) stored.add(change.batch);
   }
@@ -116,18 +121,6 @@ ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
   }
   map_end_ = update.next_offset;
   enforce_producers_max(update);
-  return applied;
-}
-
-ProducerState::Applied ProducerState::replay(const ProducerInput& batch) {
-  CheckContext context;
-  context.origin = AppendOrigin::kReplica;
-  Result<ProducerDecision> decision = check(std::span(&batch, 1), context);
-  ONCELOG_ASSERT(decision.ok());  // replica batches are never rejected
-  auto* const update = std::get_if<ProducerUpdate>(&*decision);
-  ONCELOG_ASSERT(update != nullptr);  // nor treated as duplicates
-  Applied applied = apply(*update);
-  applied.notes = std::move(update->notes);
   return applied;
 }
 
