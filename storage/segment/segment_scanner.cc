@@ -69,13 +69,21 @@ SegmentScanner::SegmentScanner(File& file, const ScanOptions& options)
 }
 
 Result<std::optional<ScannedBatch>> SegmentScanner::next() {
-  if (invalid_batch_) return std::optional<ScannedBatch>{};
-  if (end_ < 0) {
-    ONCELOG_TRY_ASSIGN(const FileStat stat, file_.stat());
-    end_ = stat.size;
+  // The result is built in place, because copying it costs as much as checking a small batch.
+  Result<std::optional<ScannedBatch>> out{std::optional<ScannedBatch>()};
+  std::optional<ScannedBatch>& batch = *out;
+  advance_in_buffer([&](const BatchHeader& header, std::span<const std::byte> bytes) {
+    const std::int64_t count = options_.headers_only ? kHeaderBytes : header.size_bytes();
+    batch = ScannedBatch{position_, header, bytes.first(static_cast<std::size_t>(count))};
+    return false;  // or the next batch would be checked twice
+  });
+  if (batch) {
+    position_ = batch->end();
+    next_offset_ = batch->header.next_offset();
+  } else {
+    out = inspect();
   }
-  if (position_ >= end_) return std::optional<ScannedBatch>{};
-  return inspect();
+  return out;
 }
 
 std::span<const std::byte> SegmentScanner::buffered() const {
@@ -123,7 +131,14 @@ Result<std::span<const std::byte>> SegmentScanner::bytes_at_position(std::int64_
   return std::span<const std::byte>(buffer_).subspan(buffer_begin_, std::min(wanted, buffered_));
 }
 
+/// `next` for a batch that needs a read, has magic 0 or 1, or is invalid.
 Result<std::optional<ScannedBatch>> SegmentScanner::inspect() {
+  if (invalid_batch_) return std::optional<ScannedBatch>{};
+  if (end_ < 0) {
+    ONCELOG_TRY_ASSIGN(const FileStat stat, file_.stat());
+    end_ = stat.size;
+  }
+  if (position_ >= end_) return std::optional<ScannedBatch>{};
   ONCELOG_TRY_ASSIGN(const std::span<const std::byte> head,
                      bytes_at_position(std::min(kHeaderBytes, end_ - position_)));
   if (head.empty()) return std::optional<ScannedBatch>{};

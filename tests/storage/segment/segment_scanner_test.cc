@@ -299,6 +299,25 @@ TEST(SegmentScanner, HeadersOnlyJumpsOverBodies) {
   EXPECT_LE(file.bytes_read(), 4 * 4096);
 }
 
+// With chunks of one byte, no batch is in the buffer before `next` reads it.
+TEST(SegmentScanner, ChecksABufferedBatchLikeOneThatItReads) {
+  const auto intact = make_log(3);
+  for (std::size_t bit = 0; bit < intact.size() * 8; ++bit) {
+    std::vector<std::byte> log = intact;
+    log[bit / 8] ^= std::byte{1} << (bit % 8);
+    for (const bool headers_only : {false, true}) {
+      const Scan read = scan(log, {.headers_only = headers_only, .chunk_bytes = 1});
+      const Scan buffered = scan(log, {.headers_only = headers_only});
+      ASSERT_EQ(buffered.positions, read.positions) << bit;
+      ASSERT_EQ(buffered.position, read.position) << bit;
+      ASSERT_EQ(buffered.next_offset, read.next_offset) << bit;
+      ASSERT_EQ(buffered.invalid_batch.value_or(InvalidBatch()).what,
+                read.invalid_batch.value_or(InvalidBatch()).what)
+          << bit;
+    }
+  }
+}
+
 TEST(SegmentScanner, ManyRandomChangesNeverGiveABadBatch) {
   const auto log = make_log(6, 0, 50);
   for (std::size_t at = 0; at < log.size(); ++at) {
