@@ -33,16 +33,16 @@ Result<std::optional<EndTxnMarker>> marker_of(const ScannedBatch& batch) {
   if (!batch.header.is_control() || batch.header.record_count == 0) {
     return std::optional<EndTxnMarker>();
   }
-  ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
-  ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(view));
+  // The results are used in place, because moving them costs more than decoding the marker.
+  Result<RecordBatchView> view = RecordBatchView::parse(batch.bytes);
+  if (!view.ok()) return std::move(view).failure();
+  Result<RecordReader> reader = RecordReader::open(*view);
+  if (!reader.ok()) return std::move(reader).failure();
   // Only the first record counts, whatever the record count is.
-  ONCELOG_TRY_ASSIGN(const std::optional<RecordView> record, reader.next());
-  if (!record) return std::optional<EndTxnMarker>();
-  ONCELOG_TRY_ASSIGN(const ControlType type, decode_control_type(record->key));
-  if (type != ControlType::kAbort && type != ControlType::kCommit) {
-    return std::optional<EndTxnMarker>();
-  }
-  return decode_end_txn_marker(*record);
+  Result<std::optional<RecordView>> first = reader->next();
+  if (!first.ok()) return std::move(first).failure();
+  const std::optional<RecordView>& record = *first;
+  return record ? decode_end_txn_marker(*record) : std::optional<EndTxnMarker>();
 }
 
 Replay::Replay(const ReplayOptions& options) : options_(options), state_(options.producers) {}
@@ -172,16 +172,19 @@ void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
     state_.set_map_end(batch.header.next_offset());
     return;
   }
-  if (batch.header.record_count > 0) open_without_records_.erase(batch.header.producer_id);
+  if (batch.header.record_count > 0 && !open_without_records_.empty())
+    open_without_records_.erase(batch.header.producer_id);
   if (batch.header.record_count == 0 && batch.header.is_control())
     end_at_empty_marker(batch.header);
   ProducerInput input{batch.header, std::nullopt};
-  Result<std::optional<EndTxnMarker>> marker = marker_of(batch);
-  if (marker.ok()) {
-    input.marker = *marker;
-  } else if (!marker.ok()) {
-    note("offset " + std::to_string(batch.header.base_offset) +
-         ": control record cannot be read and has no effect: " + marker.error().message);
+  if (batch.header.is_control()) {
+    const Result<std::optional<EndTxnMarker>> marker = marker_of(batch);
+    if (marker.ok()) {
+      input.marker = *marker;
+    } else if (!marker.ok()) {
+      note("offset " + std::to_string(batch.header.base_offset) +
+           ": control record cannot be read and has no effect: " + marker.error().message);
+    }
   }
   const ProducerState::Applied applied = state_.replay(input);
   note_live(batch.header);

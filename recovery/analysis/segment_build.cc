@@ -2,7 +2,7 @@
 #include "recovery/analysis/segment_build.h"
 
 #include <algorithm>
-#include <span>
+#include <cstring>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -30,6 +30,18 @@ Offset SegmentBuild::next_offset() const {
 }
 
 void SegmentBuild::add(const ScannedBatch& batch) {
+  add_to_indexes(batch);
+  BatchHeaderBytes& head = summary_.last_batch_header;
+  if (batch.bytes.size() >= head.size()) {
+    std::memcpy(head.data(), batch.bytes.data(), head.size());
+  } else {  // an entry of magic 0 or 1
+    head.fill(std::byte{0});
+    std::ranges::copy(batch.bytes, head.begin());
+  }
+  summary_.headers_hash = chain_header(summary_.headers_hash, head);
+}
+
+void SegmentBuild::add_to_indexes(const ScannedBatch& batch) {
   ONCELOG_ASSERT(batch.position >= summary_.size);
   const BatchHeader& header = batch.header;
   if (summary_.last_batch_position < 0) summary_.first_batch_timestamp = header.max_timestamp;
@@ -49,11 +61,6 @@ void SegmentBuild::add(const ScannedBatch& batch) {
   summary_.size = batch.end();
   summary_.last_offset = header.last_offset();
   summary_.last_batch_position = batch.position;
-  // An entry of magic 0 or 1 may be shorter than a header of magic 2.
-  const auto head = batch.bytes.first(std::min(batch.bytes.size(), kBatchHeaderBytes));
-  summary_.last_batch_header.fill(std::byte{0});
-  std::copy(head.begin(), head.end(), summary_.last_batch_header.begin());
-  summary_.headers_hash = chain_header(summary_.headers_hash, summary_.last_batch_header);
 }
 
 void SegmentBuild::close_time_index() {

@@ -31,6 +31,9 @@ class SegmentBuild {
 
   /// REQUIRES: batches in file order.
   void add(const ScannedBatch& batch);
+  /// As `add`, for a caller that needs only the indexes: the summary gets no header chain and no
+  /// last header.
+  void add_to_indexes(const ScannedBatch& batch);
   /// Forces an index entry for the next batch, which follows a corrupt range that readers cannot
   /// scan.
   void index_next() { index_next_ = true; }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,8 @@ class SnapshotCheck {
 
  private:
   Offset log_start_;
-  Replay replay_{ReplayOptions{}};
+  /// Snapshots have no completed transactions, so the replay keeps none.
+  Replay replay_{{.producers = {}, .high_watermark = std::numeric_limits<Offset>::max()}};
 };
 
 }  // namespace oncelog

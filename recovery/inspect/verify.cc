@@ -118,50 +118,48 @@ Status Verifier::list_files() {
 void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch) {
   const BatchHeader& header = batch.header;
   if (header.magic < 2 || plan_->is_deleted(header)) return;
-  VerifyFinding finding{
-      segment.files.log, batch.position, header.base_offset, Severity::kError, {}};
+  const auto report = [&](Severity severity, std::string what) {
+    add({segment.files.log, batch.position, header.base_offset, severity, std::move(what)});
+  };
   const LeaderEpoch before = std::exchange(leader_epoch_, header.leader_epoch);
   if (header.leader_epoch < kNoLeaderEpoch) {
-    finding.what = "invalid leader epoch " + std::to_string(header.leader_epoch);
-    add(std::move(finding));
+    report(Severity::kError, "invalid leader epoch " + std::to_string(header.leader_epoch));
     return;
   }
   if (header.leader_epoch < before) {
-    finding.what = "leader epoch decreases from " + std::to_string(before) + " (" + last_log_ +
-                   " at byte " + std::to_string(last_position_) + ") to " +
-                   std::to_string(header.leader_epoch);
-    add(std::move(finding));
+    report(Severity::kError, "leader epoch decreases from " + std::to_string(before) + " (" +
+                                 last_log_ + " at byte " + std::to_string(last_position_) +
+                                 ") to " + std::to_string(header.leader_epoch));
     return;
   }
   if (!plan_->epochs_on_disk) return;
+  const LeaderEpochCache& epochs = *plan_->epochs_on_disk;
   const bool durable =
       checkpointed_.clean || header.base_offset < checkpointed_.recovery_point.value_or(0);
-  if (plan_->epochs_on_disk->entries().empty()) {
+  if (epochs.entries().empty()) {
     if (header.leader_epoch == before) return;  // no epoch, or already reported
-    if (!durable) finding.severity = Severity::kNote;
-    finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
-                   std::string(kLeaderEpochFile) + " has no entries";
-    add(std::move(finding));
+    report(durable ? Severity::kError : Severity::kNote,
+           "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
+               std::string(kLeaderEpochFile) + " has no entries");
     return;
   }
-  // Record deletion moves the first entry up. A batch below it cannot have a higher epoch.
-  const EpochEntry& first = plan_->epochs_on_disk->entries().front();
-  std::optional<LeaderEpoch> in_force = plan_->epochs_on_disk->epoch_at(header.base_offset);
-  if (!in_force && header.leader_epoch > first.epoch) in_force = first.epoch;
+  std::optional<LeaderEpoch> in_force = epochs.epoch_at(header.base_offset);
   // The first entry moves with the log start, which may be inside a batch.
-  const auto at_base = plan_->epochs_on_disk->epoch_at(header.base_offset);
-  if (at_base && plan_->epochs_on_disk->epoch_at(header.last_offset()) != at_base) {
+  if (in_force && header.last_offset_delta > 0 &&
+      epochs.epoch_at(header.last_offset()) != in_force) {
     add({std::string(kLeaderEpochFile), -1, header.base_offset, Severity::kError,
          "an epoch begins inside the batch of offsets " + std::to_string(header.base_offset) +
              " to " + std::to_string(header.last_offset()) + " (" + segment.files.log + ")"});
   }
+  // Record deletion moves the first entry up. A batch below it cannot have a higher epoch.
+  const EpochEntry& first = epochs.entries().front();
+  if (!in_force && header.leader_epoch > first.epoch) in_force = first.epoch;
   if (!in_force || *in_force == header.leader_epoch) return;
-  const bool newer = header.leader_epoch > plan_->epochs_on_disk->latest()->epoch;
-  if (newer && !durable) finding.severity = Severity::kNote;
-  if (finding.severity == Severity::kError) leader_epoch_ = before;
-  finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
-                 std::string(kLeaderEpochFile) + " has " + std::to_string(*in_force);
-  add(std::move(finding));
+  const bool may_lag = !durable && header.leader_epoch > epochs.entries().back().epoch;
+  if (!may_lag) leader_epoch_ = before;
+  report(may_lag ? Severity::kNote : Severity::kError,
+         "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
+             std::string(kLeaderEpochFile) + " has " + std::to_string(*in_force));
 }
 
 Status Verifier::on_batch(const SegmentPlan& segment, const ScannedBatch& batch) {
@@ -172,7 +170,7 @@ Status Verifier::on_batch(const SegmentPlan& segment, const ScannedBatch& batch)
     recorder_.check_contents(segment.files.log, batch, checkpointed_.log_start.value_or(0),
                              check_content_);
   }
-  snapshot_check_.add(batch);
+  if (next_snapshot_ < snapshots_.size()) snapshot_check_.add(batch);
   last_log_ = segment.files.log;
   last_position_ = batch.position;
   return {};

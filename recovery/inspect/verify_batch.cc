@@ -39,10 +39,16 @@ void check_header(const BatchHeader& header, std::vector<std::string>& out) {
 /// Checks that each record is complete, that offsets increase, and that the records fill the batch.
 Status check_records(const ScannedBatch& batch) {
   if (batch.header.magic < 2) return read_records_of(batch.bytes).status();
+  const auto are_valid = [&header = batch.header](std::span<const std::byte> records) {
+    return header.record_count >= 0 && check_stored_records(header, records).ok();
+  };
+  const bool is_compressed = batch.header.codec_bits() != 0;
+  if (!is_compressed && are_valid(batch.bytes.subspan(kBatchHeaderBytes))) return {};
   ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
-  ONCELOG_TRY_ASSIGN(const PlainRecords plain, plain_records(view, {}));
-  if (batch.header.record_count >= 0 && check_stored_records(batch.header, plain.bytes).ok())
-    return {};
+  if (is_compressed) {
+    ONCELOG_TRY_ASSIGN(const PlainRecords plain, plain_records(view, {}));
+    if (are_valid(plain.bytes)) return {};
+  }
   // The report has the error that a consumer would get, and offsets instead of deltas.
   ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(view));
   Offset before = batch.header.base_offset - 1;
@@ -99,8 +105,10 @@ void VerifyRecorder::check_batch(const std::string& file, const ScannedBatch& ba
     faults.push_back(records.error().message);
   }
   // Kafka fails to load a log with a marker that it cannot decode.
-  if (const auto marker = marker_of(batch); faults.empty() && !marker.ok())
-    faults.push_back("control record cannot be read: " + marker.error().message);
+  if (header.is_control() && faults.empty()) {
+    if (const auto marker = marker_of(batch); !marker.ok())
+      faults.push_back("control record cannot be read: " + marker.error().message);
+  }
   if (!faults.empty()) report_.affected_records += header.record_count;
   for (std::string& what : faults)
     add({file, batch.position, header.base_offset, Severity::kError, std::move(what)});

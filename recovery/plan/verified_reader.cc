@@ -36,32 +36,41 @@ VerifiedReader::VerifiedReader(File& file, const SidecarSegment& summary,
 
 Result<std::optional<ScannedBatch>> VerifiedReader::next() {
   ONCELOG_ASSERT(!fault_);
-  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner_.next());
-  if (!batch) {
-    ONCELOG_TRY(check_end());
-    return batch;
+  Result<std::optional<ScannedBatch>> out = scanner_.next();  // returned without a copy
+  if (out.ok()) {
+    const std::optional<ScannedBatch>& batch = *out;
+    if (Status valid = batch ? add(*batch) : check_end(); !valid.ok())
+      out = std::move(valid).failure();
   }
-  const BatchHeader& header = batch->header;
+  return out;
+}
+
+Status VerifiedReader::add(const ScannedBatch& batch) {
+  const BatchHeader& header = batch.header;
   if (header.last_offset() > summary_.last_offset) {
     return fail(InvalidReason::kOffsetOrder,
                 "the batch ends at offset " + std::to_string(header.last_offset()) +
                     ", past the segment's last offset " + std::to_string(summary_.last_offset));
   }
-  BatchHeaderBytes bytes{};  // an entry of magic 0 or 1 may be shorter
-  std::copy_n(batch->bytes.begin(), std::min(batch->bytes.size(), bytes.size()), bytes.begin());
-  chain_ = chain_header(chain_, bytes);
+  if (batch.bytes.size() >= kBatchHeaderBytes) {
+    chain_ = chain_header(chain_, batch.bytes.first(kBatchHeaderBytes));
+  } else {  // an entry of magic 0 or 1
+    BatchHeaderBytes padded{};
+    std::ranges::copy(batch.bytes, padded.begin());
+    chain_ = chain_header(chain_, padded);
+  }
   after_gap_.reset();
   if (header.base_offset != next_offset_) after_gap_.emplace(position_, next_offset_);
   has_offset_gap_ = has_offset_gap_ || after_gap_.has_value();
-  position_ = batch->end();
+  position_ = batch.end();
   next_offset_ = header.next_offset();
-  return batch;
+  return {};
 }
 
 Status VerifiedReader::finish() {
   while (true) {
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, next());
-    if (!batch) return {};
+    const Result<std::optional<ScannedBatch>> batch = next();
+    if (!batch.ok() || !*batch) return batch.status();
   }
 }
 

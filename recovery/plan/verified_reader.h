@@ -65,6 +65,7 @@ class VerifiedReader {
   std::int64_t position() const { return position_; }
 
  private:
+  Status add(const ScannedBatch& batch);
   Status check_end();
   Error fail(InvalidReason reason, std::string what);
 

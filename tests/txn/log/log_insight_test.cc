@@ -175,6 +175,28 @@ TEST_F(Insight, AScrubMakesDerivedFilesRightAgain) {
   EXPECT_TRUE(again->findings.empty());
 }
 
+TEST_F(Insight, AScrubRebuildsTheOffsetAndTimeIndexes) {
+  LogOptions options;
+  options.segment_bytes = 4 * batch_bytes();
+  options.index_interval_bytes = 1;
+  std::shared_ptr<Log> log = store_.open_log(options);
+  for (int i = 0; i < 9; ++i)
+    must_append(*log, make_batch({}));
+  store_.reopen(log, options);
+  for (const char* const suffix : {".index", ".timeindex"}) {
+    const std::string index = store_.file(0, suffix);
+    const std::vector<std::byte> before = *disk_->read_file(index);
+    flip(index, 6);
+
+    const auto report = log->scrub();
+
+    ASSERT_TRUE(report.ok()) << to_string(report.error());
+    ASSERT_EQ(report->findings.size(), 1U) << suffix;
+    EXPECT_TRUE(report->findings[0].repaired) << suffix;
+    EXPECT_EQ(*disk_->read_file(index), before) << suffix;
+  }
+}
+
 TEST_F(Insight, AScrubStopsWhenToldAndGoesOnThere) {
   const std::shared_ptr<Log> log = log_with(7);
   int pieces = 0;

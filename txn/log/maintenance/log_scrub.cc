@@ -129,9 +129,10 @@ Result<bool> SegmentScrub::read_batches(File& log) {
       unconfirmed_end_ = fault->unconfirmed_end;
       break;
     }
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, std::move(next));
+    if (!next.ok()) return std::move(next).failure();
+    const std::optional<ScannedBatch>& batch = *next;
     if (!batch) break;
-    if (scrubbed_.is_saved) build_.add(*batch);
+    if (scrubbed_.is_saved) build_.add_to_indexes(*batch);
     if (offsets_) offsets_->add(*batch);
     if (times_) times_->add(*batch);
     if (scrubbed_.is_sealed) ++report_.batches;
@@ -184,7 +185,7 @@ Result<bool> SegmentScrub::is_txn_index_wrong() {
 /// Rebuilds the transaction index from the producer snapshot at the segment's base offset. Returns
 /// null if there is no usable snapshot, or if the result does not match the summary.
 Result<std::unique_ptr<TxnIndex>> SegmentScrub::derive_txn_index(File& log) const {
-  Replay replay(ReplayOptions{});
+  Replay replay({.producers = {}, .high_watermark = end_offset_of(scrubbed_.summary)});
   if (base_ > 0) {
     const auto snapshot = load_producer_snapshot(
         files_, directory_ + '/' + file_name(FileKind::kSnapshot, base_), base_);
