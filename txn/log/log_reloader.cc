@@ -63,6 +63,17 @@ std::shared_ptr<SegmentList> list_below(Offset offset, const SegmentList& all, S
   return list;
 }
 
+/// On a full disk, the sidecar keeps the placeholders of the batches below `log_start`, which can
+/// no longer be read.
+void inherit_hashes(const RecentBatches& before, Offset log_start, RecentBatches& loaded) {
+  for (const RecentBatch& batch : loaded.unhashed(0, log_start)) {
+    const auto known =
+        std::ranges::lower_bound(before.all(), batch.last_offset, {}, &RecentBatch::last_offset);
+    if (known != before.all().end() && known->last_offset == batch.last_offset)
+      loaded.replace_placeholder(batch, known->hash);
+  }
+}
+
 }  // namespace
 
 LogReloader::LogReloader(const LogContext& log, const Parts& parts, Install install)
@@ -413,6 +424,8 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
     loaded->producers.inherit_expiry(
         [this](ProducerId id) { return writer_.producers().find(id); });
     loaded->producers.note_dropped_transactions(writer_.producers());
+    inherit_hashes(writer_.producers().recent_batches(), segments_.local_start().offset,
+                   loaded->producers.recent_batches());
   }
   const Status installed = install_(std::move(loaded).value());
   if (std::exchange(is_recovering_, false)) ++recoveries_;

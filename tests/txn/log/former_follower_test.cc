@@ -1,8 +1,11 @@
 // The duplicate check of a leader that has received the originals compressed, as a follower.
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -162,6 +165,29 @@ TEST_P(FormerFollower, StillDecidesAfterDeleteRecords) {
   expect_records_decide();
 }
 
+TEST_P(FormerFollower, ATruncationInterruptsSlowHashing) {
+  follow();
+  store_.reopen(log_, options_);
+  ASSERT_OK(log_->set_high_watermark(kEnd - 4));
+  ASSERT_OK(store_.faults().add({.on = FaultPoint::kRead, .times = -1, .delay_ms = 50}));
+  Status deleted;
+
+  log_->delete_records(kEnd - 10, [&](const Result<Offset>& start) { deleted = start.status(); });
+  std::optional<Status> truncated;
+  log_->truncate(kEnd - 2, [&](const Status& status) { truncated = status; });
+  while (!truncated) {
+    store_.store().poll();
+    store_.io().executor().run_one();
+  }
+
+  ASSERT_OK(*truncated);
+  EXPECT_ERROR(ErrorCode::kBusy, deleted);
+  ASSERT_OK(log_->delete_records(kEnd - 10));
+  lead();
+  expect_duplicate(0);
+  expect_duplicate(kBatches - 7);
+}
+
 TEST_P(FormerFollower, StillDecidesAfterRetention) {
   options_.retention_bytes = 1;
   follow();
@@ -171,6 +197,17 @@ TEST_P(FormerFollower, StillDecidesAfterRetention) {
   ASSERT_OK(log_->set_high_watermark(kEnd));
   ASSERT_OK(log_->apply_retention());
   ASSERT_GT(log_->state().value().segments.front().base_offset, 0);
+  lead();
+
+  expect_records_decide();
+}
+
+TEST_P(FormerFollower, StillDecidesAfterOneReadErrorDuringADeletion) {
+  follow();
+  store_.reopen(log_, options_);
+  ASSERT_OK(log_->set_high_watermark(kEnd));
+  ASSERT_OK(store_.faults().add({.on = FaultPoint::kRead, .file = "*.log"}));
+  ASSERT_OK(log_->delete_records(kEnd - 10));
   lead();
 
   expect_records_decide();
@@ -198,6 +235,24 @@ TEST_P(FormerFollower, RebuildsTheHashesOfDeletedBatchesWithoutItsSidecar) {
   lead();
 
   expect_records_decide();
+}
+
+TEST_P(FormerFollower, KeepsUnsavedHashesWhenAFullDiskMakesItReload) {
+  options_.segment_bytes = 1 << 20;
+  follow();
+  store_.reopen(log_, options_);  // the sidecar now has the placeholders
+  lead();
+  ASSERT_OK(log_->set_high_watermark(kEnd));
+  ASSERT_OK(store_.faults().add({.file = "oncelog.sidecar*", .sys_errno = ENOSPC}));
+  ASSERT_OK(log_->delete_records(kEnd - 10));
+
+  ASSERT_OK(store_.faults().add({.file = "*.log", .sys_errno = ENOSPC}));
+  std::ignore = log_->append(build({.number = kBatches}));
+  std::ignore = log_->flush();  // with a journal, this is the write that fails
+
+  EXPECT_EQ(store_.faults().hits(), 2);
+  expect_duplicate(0);
+  expect_refused({.value = "w"});
 }
 
 TEST_P(FormerFollower, DeletesRecordsThatItCannotRead) {

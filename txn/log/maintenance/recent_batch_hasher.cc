@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "txn/log/append/stored_hash.h"
@@ -16,7 +17,12 @@ Task<Status> RecentBatchHasher::hash_below(Offset end) {
   const Offset first = log_.segments.local_start().offset;
   const std::vector<RecentBatch> unhashed = recent.unhashed(first, end);
   if (unhashed.empty()) co_return Status();
+  constexpr std::int64_t kBlockingNsMax = 200'000'000;
+  const std::int64_t yield_at_ns = log_.env.clock->monotonic_ns() + kBlockingNsMax;
   for (std::span<const RecentBatch> rest = unhashed; !rest.empty();) {
+    // A waiting truncation, move or close holds back appends. The next call hashes the rest.
+    if (log_.env.clock->monotonic_ns() > yield_at_ns && log_.gate.blocker(LogOperation::kAppend))
+      co_return cancelled_error(log_.metadata.directory());
     const std::size_t count = std::min(kTaskBatchesMax, rest.size());
     ONCELOG_CO_TRY(co_await hash_some(rest.first(count)));
     rest = rest.subspan(count);
@@ -35,7 +41,10 @@ Task<Status> RecentBatchHasher::hash_some(std::span<const RecentBatch> batches) 
   std::vector<ContentHash> hashes(batches.size(), kNoContentHash);
   const auto work = [&]() -> Status {
     for (std::size_t i = 0; i < batches.size(); ++i) {
-      const Result<ContentHash> hash = read_stored_hash(reader, log_.metadata, batches[i]);
+      Result<ContentHash> hash = read_stored_hash(reader, log_.metadata, batches[i]);
+      // An I/O error may not recur, and the batch cannot be read after its removal.
+      if (!hash.ok() && hash.error().sys_errno != 0)
+        hash = read_stored_hash(reader, log_.metadata, batches[i]);
       if (hash.ok()) hashes[i] = *hash;
       if (failed_by_shortage(hash.status())) return hash.status();
     }
