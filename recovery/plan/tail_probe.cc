@@ -7,6 +7,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "storage/format/batch_header.h"
 #include "storage/segment/batch_probe.h"
 
 namespace oncelog {
@@ -26,6 +27,15 @@ Result<std::int64_t> claimed_end(File& file, const InvalidBatch& invalid) {
   const auto length = load_be<std::int32_t>(head, 8);
   return invalid.position + std::max<std::int64_t>(length, 0) +
          std::int64_t{kBatchLogOverheadBytes};
+}
+
+/// Whether the batch at `begin` has a valid CRC if it ends at `end`, whatever its length field.
+Result<bool> has_valid_crc(File& file, std::int64_t begin, std::int64_t end) {
+  if (end - begin < std::int64_t{kBatchHeaderBytes}) return false;
+  std::vector<std::byte> bytes(static_cast<std::size_t>(end - begin));
+  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(begin, bytes));
+  return got == bytes.size() &&
+         batch_crc(bytes) == load_be<std::uint32_t>(bytes, batch_field::kCrc.offset);
 }
 
 /// The position after the last byte that is not zero. Zero-fill does not count against the window.
@@ -67,7 +77,12 @@ Result<Found> search_after_invalid(const OpenSegment& segment, const TailQuery& 
   // Valid batches may be followed by more invalid bytes. Those within the first invalid batch may
   // be the value of one of its records; any others belong to the log.
   const bool has_unchained = probe.unchained_batches > 0 && probe.unchained_position >= claimed;
-  out.next_position = has_unchained ? probe.unchained_position : probe.position;
+  bool is_next = has_unchained;
+  if (!is_next && probe.unchained_batches > 0) {  // the length field may have been raised
+    ONCELOG_TRY_ASSIGN(
+        is_next, has_valid_crc(*segment.log, query.invalid.position, probe.unchained_position));
+  }
+  out.next_position = is_next ? probe.unchained_position : probe.position;
   if (probe.outcome == ProbeOutcome::kFound) {
     out.resume_position = probe.position;
     return Found{true, false, probe.chain_end};

@@ -41,6 +41,27 @@ std::int64_t find_valid_batch(FileSystem& files, const IndexedSegment& segment,
   return batch.ok() && *batch ? position : 0;
 }
 
+/// The first valid batch after `invalid`, or the segment's end. A probe reads up to the last run of
+/// valid batches, so it gets a growing range; otherwise many corrupt batches take quadratic time.
+Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBatch& invalid) {
+  if (invalid.kind == InvalidReason::kOffsetOrder) {  // the previous base offset may be the fault
+    SegmentScanner again(*segment.log, {.begin = invalid.position,
+                                        .end = segment.size,
+                                        .segment_base = segment.base_offset,
+                                        .expected_offset = invalid.expected_offset,
+                                        .chunk_bytes = kBatchHeaderBytes});
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, again.next());
+    if (batch) return invalid.position;
+  }
+  for (std::int64_t bytes = 64 << 10;; bytes *= 2) {
+    const std::int64_t end = std::min(segment.size, invalid.position + bytes);
+    const std::array<OpenSegment, 1> range{{{segment.base_offset, segment.log, end}}};
+    ONCELOG_TRY_ASSIGN(const TailProbe after, probe_tail(range, {invalid, kNoLeaderEpoch, -1}));
+    if (after.next_position > invalid.position) return after.next_position;
+    if (end == segment.size) return end;
+  }
+}
+
 }  // namespace
 
 struct SegmentFileScanner::State {
@@ -156,11 +177,10 @@ Result<std::int64_t> SegmentFileScanner::skip_invalid() {
   if (!invalid_batch) return state.scanner->position();
   ScanOptions& options = state.options;
   options.end = state.scanner->end();
-  const std::array<OpenSegment, 1> segment{{{options.segment_base, state.file, options.end}}};
-  ONCELOG_TRY_ASSIGN(const TailProbe after,
-                     probe_tail(segment, {*invalid_batch, kNoLeaderEpoch, -1}));
-  options.begin = after.next_position > invalid_batch->position ? after.next_position : options.end;
+  const OpenSegment segment{options.segment_base, state.file, options.end};
+  ONCELOG_TRY_ASSIGN(options.begin, find_next_batch(segment, *invalid_batch));
   options.expected_offset = -1;
+  options.chunk_bytes = 64 << 10;  // the next invalid batch may be near
   state.restart();
   return options.begin;
 }

@@ -145,6 +145,15 @@ TEST_F(DumpRange, ShowsTheBatchesBetweenTwoCorruptOnes) {
   EXPECT_EQ(std::ssize(dump_document(partition())["batches"].items()), kBatches - 2);
 }
 
+TEST_F(DumpRange, ShowsTheBatchesBetweenARaisedLengthAndACorruptBatch) {
+  write_log(true);
+  const Json all = dump_document(partition());
+  flip(first_file(".log"), all["batches"].items().at(5)["position"].as_integer() + 10);
+  flip(first_file(".log"), all["batches"].items().at(20)["position"].as_integer() + 100);
+
+  EXPECT_EQ(std::ssize(dump_document(partition())["batches"].items()), kBatches - 2);
+}
+
 TEST_F(DumpRange, ReportsARaisedBaseOffsetAndShowsTheRestOfItsSegment) {
   write_log(true);
   const Json all = dump_document(partition());
@@ -153,7 +162,7 @@ TEST_F(DumpRange, ReportsARaisedBaseOffsetAndShowsTheRestOfItsSegment) {
   const Json dumped = dump_document(partition());
 
   EXPECT_EQ(dumped["findings"].items().size(), 1U);
-  EXPECT_EQ(std::ssize(dumped["batches"].items()), kBatches - 1);
+  EXPECT_EQ(std::ssize(dumped["batches"].items()), kBatches);
 }
 
 TEST_F(DumpRange, DoesNotCountTheBatchesOfASegmentThatItSkips) {

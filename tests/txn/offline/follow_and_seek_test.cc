@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/journal_view.h"
+#include "oncelog/partition_files.h"
 
 #include "tests/txn/offline/reader_support.h"
 #include "txn/internal/partition_follower.h"
@@ -232,6 +233,42 @@ TEST(JournalCache, FindsANewJournalThatASmallCheckpointMayCover) {
                                            std::as_bytes(std::span(checkpoint))));
 
   EXPECT_TRUE(find_partition(*directory.files, "/d/t-0")->has_journal);
+}
+
+TEST(BatchScanner, BytesReadGrowLinearlyWithTheCorruptBatches) {
+  for (const int batches : {100, 400}) {
+    std::vector<std::byte> bytes;
+    for (int i = 0; i < batches; ++i) {
+      RecordBatchBuilder builder({.base_offset = i});
+      builder.add({.value = std::string(20'000, 'v')});
+      const Buffer batch = std::move(builder).finish();
+      bytes.insert(bytes.end(), batch.bytes().begin(), batch.bytes().end());
+      if (i % 4 == 1) bytes.back() ^= std::byte{1};
+    }
+    SimIo io(std::make_shared<SimDisk>());
+    PartitionFile file;
+    file.path = "/d/t-0/00000000000000000000.log";
+    file.base_offset = 0;
+    ASSERT_OK(io.disk().write_file(file.path, bytes));
+    std::int64_t read = 0;
+    io.on_operation([&read](const SimOperation& operation) {
+      if (operation.kind == SimOperationKind::kRead) read += operation.bytes;
+    });
+
+    BatchScanner scanner = BatchScanner::open(io.files(), file).value();
+    int valid = 0;
+    for (;;) {
+      if (scanner.next().value()) {
+        ++valid;
+        continue;
+      }
+      if (!scanner.invalid()) break;
+      ASSERT_OK(scanner.skip_invalid());
+    }
+
+    EXPECT_EQ(valid, batches * 3 / 4);
+    EXPECT_LT(read, 8 * std::ssize(bytes)) << batches;
+  }
 }
 
 TEST(OfflineSearch, BytesReadDoNotGrowWithAnActiveOrSealedSegment) {
