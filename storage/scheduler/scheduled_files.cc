@@ -7,8 +7,6 @@
 // also starts the next piece without waiting, which the metrics may omit. Commits suspend both.
 #include "storage/scheduler/scheduled_files.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -24,18 +22,6 @@ namespace oncelog {
 namespace {
 
 using Turn = IoScheduler::Turn;
-
-/// Whether a read would start no transfer. `is_resident` maps the range, which costs several times
-/// as much as a small read. The count includes pages in flight, which have been requested already.
-bool needs_no_loading(File& file, std::int64_t position, std::int64_t bytes) {
-  constexpr std::int64_t kSmallReadBytes = 16 << 10;
-  static const std::int64_t page_bytes = ::sysconf(_SC_PAGESIZE);
-  if (bytes > 0 && bytes <= kSmallReadBytes) {
-    const std::int64_t pages = (position % page_bytes + bytes - 1) / page_bytes + 1;
-    if (count_cached_pages(file.native_handle(), position, bytes) == pages) return true;
-  }
-  return file.is_resident(position, bytes);
-}
 
 class ScheduledFile final : public File {
  public:
@@ -88,7 +74,7 @@ class ScheduledFile final : public File {
 
 Result<std::size_t> ScheduledFile::read_at(std::int64_t position, std::span<std::byte> into) {
   if (!is_direct_) {
-    if (!needs_no_loading(*file_, position, std::ssize(into)))
+    if (!file_->is_resident(position, std::ssize(into)))
       load_range(*file_, kind_, position, std::max(std::ssize(into), scheduler_.piece_bytes()));
     return file_->read_at(position, into);
   }

@@ -53,7 +53,7 @@ const RecordInput& RecordAccumulator::with_timestamp(const RecordInput& record,
   if (record.timestamp_ms != kNoTimestamp) {
     sources.callers_min = std::min(sources.callers_min, record.timestamp_ms);
     sources.callers_max = std::max(sources.callers_max, record.timestamp_ms);
-    return record;
+    return record;  // NOLINT(bugprone-return-const-ref-from-parameter): `add` passes no temporary
   }
   sources.has_producers = true;
   stamped_ = record;

@@ -131,8 +131,8 @@ TEST(SystemCallCost, OfAnOrdinaryUsersPathDoesNotIncludeItsDirectories) {
   });
 
   if (!counts) GTEST_SKIP() << "cannot trace a child process";
-  // The open is followed by fstat, two calls of fcntl, and close.
-  EXPECT_EQ(*counts, (std::vector<std::size_t>{5, 1}));
+  // The open is followed by fcntl and close.
+  EXPECT_EQ(*counts, (std::vector<std::size_t>{3, 1}));
 }
 
 }  // namespace
