@@ -7,6 +7,8 @@
 
 #include "recovery/plan/segment_seek.h"
 #include "recovery/plan/tail_probe.h"
+#include "storage/base/endian.h"
+#include "storage/format/batch_header.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/offline/offline_state.h"
 #include "txn/offline/segment_view.h"
@@ -53,7 +55,11 @@ Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBa
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, again.next());
     if (batch) return invalid.position;
   }
-  for (std::int64_t bytes = 64 << 10;; bytes *= 2) {
+  // A range that ends within the invalid batch would take batches in its values for real ones.
+  std::array<std::byte, kBatchLogOverheadBytes> head{};
+  ONCELOG_TRY(segment.log->read_at(invalid.position, head));
+  const std::int64_t length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
+  for (std::int64_t bytes = std::max<std::int64_t>(length, 0) + (64 << 10);; bytes *= 2) {
     const std::int64_t end = std::min(segment.size, invalid.position + bytes);
     const std::array<OpenSegment, 1> range{{{segment.base_offset, segment.log, end}}};
     ONCELOG_TRY_ASSIGN(const TailProbe after, probe_tail(range, {invalid, kNoLeaderEpoch, -1}));

@@ -235,6 +235,27 @@ TEST(JournalCache, FindsANewJournalThatASmallCheckpointMayCover) {
   EXPECT_TRUE(find_partition(*directory.files, "/d/t-0")->has_journal);
 }
 
+TEST(BatchScanner, DoesNotResumeAtABatchInTheValueOfACorruptOne) {
+  const auto batch_of = [](Offset offset, const std::string& value) {
+    RecordBatchBuilder builder({.base_offset = offset});
+    builder.add({.value = value});
+    const Buffer batch = std::move(builder).finish();
+    return std::string(reinterpret_cast<const char*>(batch.bytes().data()), batch.size());
+  };
+  std::string corrupt = batch_of(0, batch_of(7, "inner") + std::string(100'000, '\0') + "end");
+  corrupt.at(corrupt.size() - 2) = 'x';
+  const std::string bytes = corrupt + batch_of(1, "next");
+  SimIo io(std::make_shared<SimDisk>());
+  PartitionFile file;
+  file.path = "/d/t-0/00000000000000000000.log";
+  file.base_offset = 0;
+  ASSERT_OK(io.disk().write_file(file.path, std::as_bytes(std::span(bytes))));
+  BatchScanner scanner = BatchScanner::open(io.files(), file).value();
+  ASSERT_FALSE(scanner.next().value());
+
+  EXPECT_EQ(scanner.skip_invalid().value(), std::ssize(corrupt));
+}
+
 TEST(BatchScanner, BytesReadGrowLinearlyWithTheCorruptBatches) {
   for (const int batches : {100, 400}) {
     std::vector<std::byte> bytes;
