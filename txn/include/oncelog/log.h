@@ -277,6 +277,8 @@ class Log {
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is above the high watermark or below -1.
+  /// - kBusy: with `duplicate_search`, a reload or a waiting truncation, move or close interrupted
+  ///   the hashing of compressed batches, whose hashes take one more sync to save. Retry the call.
   Result<Offset> delete_records(Offset offset);
   void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
   /// Durably removes the batch that contains `offset` and all later ones.
