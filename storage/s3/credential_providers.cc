@@ -6,6 +6,7 @@
 #include <span>
 #include <string_view>
 
+#include "storage/internal/date_time.h"
 #include "storage/s3/flat_json.h"
 #include "storage/s3/s3_address.h"
 #include "storage/s3/s3_text.h"
@@ -25,9 +26,9 @@ Result<Credentials> checked_credentials(Credentials credentials, const std::stri
   if (!credentials.is_well_formed())
     return provider_error("the response lacks a valid AccessKeyId, SecretAccessKey or token");
   if (expiration.empty()) return credentials;
-  const std::optional<std::time_t> expiry = parse_timestamp(expiration);
+  const std::optional<TimestampMs> expiry = parse_date_time(expiration);
   if (!expiry) return provider_error("the Expiration is not a time such as 2030-01-31T12:00:00Z");
-  credentials.expiry = *expiry;
+  credentials.expiry = *expiry / 1000;
   return credentials;
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -68,18 +67,6 @@ bool is_name(std::string_view text, std::string_view punctuation) {
 
 bool fits_in_header(std::string_view text) {
   return std::none_of(text.begin(), text.end(), [](unsigned char c) { return c < ' '; });
-}
-
-std::optional<std::time_t> parse_timestamp(const std::string& text) {
-  std::tm time{};
-  const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &time);
-  if (rest == nullptr) rest = ::strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &time);
-  if (rest == nullptr) return std::nullopt;
-  if (*rest == '.') rest += std::strspn(rest, ".0123456789");
-  std::tm zone{};
-  if (*rest != '\0') rest = ::strptime(rest, "%z", &zone);
-  if (rest == nullptr || *rest != '\0') return std::nullopt;
-  return ::timegm(&time) - zone.tm_gmtoff;
 }
 
 std::string percent_encode(std::string_view text, std::string_view kept) {

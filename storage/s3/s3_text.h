@@ -1,8 +1,6 @@
 // The encodings of S3's requests and responses.
 #pragma once
 
-#include <ctime>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,8 +13,6 @@ std::string lower_case(std::string_view text);
 bool is_name(std::string_view text, std::string_view punctuation);
 /// Whether `text` has no line break or other control character.
 bool fits_in_header(std::string_view text);
-/// Parses RFC 3339. A time without a zone is in UTC.
-std::optional<std::time_t> parse_timestamp(const std::string& text);
 
 /// Encodes all bytes but letters, digits, `-._~` and those in `kept`.
 std::string percent_encode(std::string_view text, std::string_view kept = {});

@@ -189,6 +189,14 @@ TEST(MetaProperties, RoundTripsValuesThatNeedEscapes) {
   EXPECT_EQ(out->directory_id, in.directory_id);
 }
 
+TEST(MetaProperties, KeepsEveryByteOfAnId) {
+  MetaProperties in{.version = 1, .cluster_id = {}, .node_id = 1, .directory_id = {}};
+  for (int byte = 0; byte < 256; ++byte) {
+    in.cluster_id.assign(3, static_cast<char>(byte));
+    EXPECT_EQ(decode_meta_properties(encode_meta_properties(in))->cluster_id, in.cluster_id);
+  }
+}
+
 TEST(MetaProperties, RefusesWrongVersionsAndMissingKeys) {
   for (const char* text :
        {"version=2\n", "version=x\n", "version=1\nnode.id=1\n", "version=1\ncluster.id=a\n",

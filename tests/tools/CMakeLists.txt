@@ -20,6 +20,7 @@ if(ONCELOG_BUILD_TOOLS)
     common/lack_of_memory_test.cc
   common/text_pieces_test.cc
     common/properties_test.cc
+    common/times_test.cc
     common/write_page_test.cc
     demo/demo_check_test.cc
     demo/pipeline_test.cc

@@ -1,29 +1,22 @@
 // NAME=VALUE settings, and the Java properties files in which Kafka keeps them.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "oncelog/result.h"
+
+#include "storage/internal/java_properties.h"
 
 namespace oncelog::tools {
 
 using Properties = std::map<std::string, std::string>;
 
-struct PropertiesFile {
-  Properties values;
-  std::map<std::string, std::size_t> lines;  ///< the line on which each value's entry starts
-  std::vector<std::string> warnings;         ///< valid but probably unintended; "line 3: ..."
-};
-
-/// Parses the syntax of java.util.Properties, and trims the values as Kafka does. The last entry of
-/// a name applies. An entry is read as UTF-8, or as ISO 8859-1 if it is not valid UTF-8; a byte
-/// order mark is skipped. Errors and warnings quote no text, which may be a password.
+/// Parses a configuration file with `parse_java_properties`, and trims the values as Kafka does. A
+/// line is read as UTF-8, or as ISO 8859-1 if it is not valid UTF-8; a byte order mark is skipped.
 ///
 /// Errors:
 /// - kInvalidArgument: a \u escape is malformed, or the file has NUL bytes, as UTF-16 does.

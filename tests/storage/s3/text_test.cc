@@ -22,14 +22,6 @@ TEST(FlatJson, DecodesTopLevelMembersOfACompleteObject) {
   EXPECT_TRUE(fails_naming(ErrorCode::kInvalidArgument, s3::parse_flat_json("{}hidden"), "byte 2"));
 }
 
-TEST(S3Timestamp, HonoursTheZone) {
-  for (const char* const text : {"1970-01-02T00:00:00Z", "1970-01-02T00:00:00.123456",
-                                 "1970-01-02T05:30:00.5+05:30", "1970-01-01 16:00:00-0800"})
-    EXPECT_EQ(s3::parse_timestamp(text), 86'400) << text;
-  for (const char* const text : {"", "86400", "1970-01-02", "1970-01-02T00:00:00 CET"})
-    EXPECT_EQ(s3::parse_timestamp(text), std::nullopt) << text;
-}
-
 TEST(ShellCommand, IsKilledAtItsTimeout) {
   EXPECT_TRUE(fails_naming(ErrorCode::kIo,
                            s3::run_shell_command("sleep 9999", std::chrono::seconds(0), {}),

@@ -111,7 +111,7 @@ TEST_F(GroupsCommand, AConsumerResumesAtEachKindOfTarget) {
                                      {"--to-earliest", 2},
                                      {"--to-latest", 10},
                                      {"--to-datetime 1970-01-01T00:00:04.500Z", 5},
-                                     {"--to-datetime 2020-01-01", 10}}) {
+                                     {"--to-datetime 2020-01-01T00:00:00+0000", 10}}) {
     backend_ = {};  // leaves the journal, as a crash does
 
     groups(std::string("--group billing --execute ") + flag);
@@ -163,6 +163,7 @@ TEST_F(GroupsCommand, NamesTheCauseOfEachRefusal) {
   expect_refusal(" --group billing --to-offset 11 --execute", "starts at 2 and ends at 10");
   expect_refusal(" --group billing --to-datetime noon", "not noon");
   expect_refusal(" --group billing --to-datetime 20240501", "not 20240501");
+  expect_refusal(" --group billing --to-datetime 1714521600", "not 1714521600");
   expect_refusal(reset + " --delete", "mutually exclusive");
   expect_refusal(reset + " --topic order", "no topic order");
   expect_refusal(reset + " --topic orders:0,2", "orders-2");

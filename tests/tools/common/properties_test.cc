@@ -1,11 +1,17 @@
 // Java properties files, and NAME=VALUE arguments.
 #include "tools/common/properties.h"
 
+#include <fstream>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <gtest/gtest.h>
+
+#include "oncelog/io.h"
+
+#include "tests/support/temp_directory.h"
+#include "tools/common/metadata/topic_file.h"
 
 namespace oncelog::tools {
 namespace {
@@ -58,6 +64,16 @@ TEST(PropertiesFiles, AreRefusedWithALineNumberAndNoValue) {
   }
   EXPECT_EQ(parse_properties(std::string_view("\xFF\xFEx\0=\0", 6)).error().message,
             "line 1: the file contains NUL bytes, as UTF-16 does; save it as UTF-8");
+}
+
+TEST(PropertiesFiles, ToolsReadMetaPropertiesAsTheStoreDoes) {
+  const test::TempDirectory directory;
+  std::ofstream(directory.path("meta.properties")) << "node.id = 7\rcluster.id=a\\:b\r\n";
+  const auto io = make_system_io().value();
+
+  EXPECT_EQ(read_meta_property(io->files(), directory.path(""), "node.id"), "7");
+  EXPECT_EQ(read_meta_property(io->files(), directory.path(""), "cluster.id"), "a:b");
+  EXPECT_EQ(read_meta_property(io->files(), directory.path(""), "broker.id"), "");
 }
 
 TEST(PropertyArguments, AreSplitButNotUnescaped) {

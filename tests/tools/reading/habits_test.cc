@@ -10,7 +10,6 @@
 #include <string>
 
 #include "tests/tools/reading/reading_fixture.h"
-#include "tools/common/times.h"
 
 namespace oncelog::tools {
 namespace {
@@ -95,14 +94,32 @@ TEST_F(OperatorHabits, ConsumeStartsAtATime) {
   for (const Offset base : {0, 10})
     put(file_of("d/t-0", base), batches(base, base + 10));
 
-  EXPECT_EQ(output("consume --offsets --max 1 --from-time 12001", "d/t-0"), "13\tv\n");
+  EXPECT_EQ(output("consume --offsets --max 1 --from-time 1970-01-01T00:00:12.001Z", "d/t-0"),
+            "13\tv\n");
   EXPECT_EQ(output("consume --offsets --from-time 1970-01-01T00:00:19Z", "d/t-0"), "19\tv\n");
   EXPECT_EQ(output("consume --from-time 2020-01-01", "d/t-0"), "");
-  output("consume --from-time 5 --last 1", "d/t-0", 2);
-  EXPECT_EQ(parse_time("2023-11-14 23:43:20.0419+01:30"), 1700000000041);
-  for (const char* bad : {"", "-1", "2023-02-29", "01/02/2024", "2024-01-01T24:00",
-                          "2024-01-01T10:00:00.", "2024-01-01x"}) {
-    EXPECT_FALSE(parse_time(bad)) << bad;
+  EXPECT_EQ(output("consume --offsets --max 1 --from-time 0", "d/t-0"), "0\tv\n");
+  EXPECT_TRUE(has(output("consume --from-time 0 --last 1", "d/t-0", 2), "mutually exclusive"));
+}
+
+TEST_F(OperatorHabits, DumpSelectsRecordsByTime) {
+  put(file_of("d/t-0", 0), batches(0, 10));
+  const auto count = [&](const std::string& range) {
+    return json("dump --records " + range, "d/t-0")["records"].items().size();
+  };
+
+  EXPECT_EQ(count("--from-time 1970-01-01T01:00:03+0100 --to-time 1970-01-01T00:00:05Z"), 2U);
+  EXPECT_EQ(count("--from-time -1 --to-time 1714521600000"), 10U);
+  EXPECT_EQ(count("--to-time -1"), 0U);
+}
+
+TEST_F(OperatorHabits, TimeOptionsRefuseSecondsAndDatesWithoutHyphens) {
+  put(file_of("d/t-0", 0), batches(0, 10));
+
+  for (const std::string command :
+       {"consume --from-time ", "dump --from-time ", "dump --to-time "}) {
+    for (const std::string time : {"1714521600", "20240501", "-2", "''"})
+      EXPECT_TRUE(has(output(command + time, "d/t-0", 2), "-time must be 13 digits")) << command;
   }
 }
 

@@ -23,7 +23,7 @@ Status check_cluster_id_form(const std::string& cluster_id) {
 Status check_stored_cluster_id(FileSystem& files, const std::string& data_dir,
                                const std::string& cluster_id) {
   const std::string stored = read_meta_property(files, data_dir, "cluster.id");
-  // The store checks an id that is written with blanks or escapes.
+  // The store checks a stored id of any other form.
   if (cluster_id.empty() || stored == cluster_id || !check_cluster_id_form(stored).ok()) return {};
   return make_error(ErrorCode::kInvalidArgument,
                     text("the stored cluster.id is {}, but the configured one is {}; correct "

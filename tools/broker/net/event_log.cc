@@ -4,10 +4,10 @@
 #include <array>
 #include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <string>
 #include <utility>
 
+#include "storage/base/time_text.h"
 #include "tools/broker/net/line_writer.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -32,13 +32,7 @@ std::weak_ptr<LineWriter>& line_writer() {
 
 std::string time_now() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-  const auto seconds = static_cast<std::time_t>(ms / 1000);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> date{};
-  std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%S", &parts);
-  return text("{}.{:03}Z", date.data(), ms % 1000);
+  return utc_text(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
 }  // namespace

@@ -7,16 +7,17 @@
 #include <arpa/inet.h>
 #include <openssl/x509v3.h>
 
+#include "storage/base/time_text.h"
 #include "tools/broker/tls/distinguished_name.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-std::tm calendar_time_of(const ASN1_TIME* time) {
+std::int64_t epoch_seconds_of(const ASN1_TIME* time) {
   std::tm parts{};
   ASN1_TIME_to_tm(time, &parts);
-  return parts;
+  return ::timegm(&parts);
 }
 
 /// Empty for the kinds of names that do not identify a host.
@@ -78,15 +79,11 @@ std::string wrong_name_problem(const X509* certificate, const std::string& host)
 }
 
 std::int64_t expiry_of(const X509* certificate) {
-  std::tm parts = calendar_time_of(X509_get0_notAfter(certificate));
-  return ::timegm(&parts);
+  return epoch_seconds_of(X509_get0_notAfter(certificate));
 }
 
 std::string format_certificate_time(const ASN1_TIME* time) {
-  const std::tm parts = calendar_time_of(time);
-  std::array<char, 32> date{};
-  std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%SZ", &parts);
-  return date.data();
+  return utc_text(epoch_seconds_of(time) * 1000);
 }
 
 std::optional<std::string> validity_problem_of(const X509* certificate) {

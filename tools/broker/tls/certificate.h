@@ -23,7 +23,7 @@ std::string wrong_name_problem(const X509* certificate, const std::string& host)
 
 /// In seconds since the Unix epoch.
 std::int64_t expiry_of(const X509* certificate);
-/// As "2030-01-31T12:00:00Z".
+/// As "2030-01-31T12:00:00.000Z".
 std::string format_certificate_time(const ASN1_TIME* time);
 /// "expired on ..." or "is not valid before ...". Unset if the certificate is valid now.
 std::optional<std::string> validity_problem_of(const X509* certificate);

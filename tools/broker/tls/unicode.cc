@@ -1,11 +1,11 @@
 // UTF-8 and case conversion.
 #include "tools/broker/tls/unicode.h"
 
-#include <array>
 #include <clocale>
 #include <cstdint>
 #include <cwctype>
 
+#include "storage/internal/utf8.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -41,15 +41,9 @@ std::wstring decode_utf8(std::string_view bytes) {
 }
 
 std::string encode_utf8(std::wstring_view characters) {
-  constexpr std::array<std::uint32_t, 4> kLeadingBits{0, 0xc0, 0xe0, 0xf0};
   std::string bytes;
-  for (const wchar_t character : characters) {
-    const auto point = std::char_traits<wchar_t>::to_int_type(character);
-    std::size_t following = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-    bytes += static_cast<char>(kLeadingBits.at(following) | point >> (6 * following));
-    while (following-- > 0)
-      bytes += static_cast<char>(0x80U | (point >> (6 * following) & 0x3fU));
-  }
+  for (const wchar_t character : characters)
+    append_utf8(std::char_traits<wchar_t>::to_int_type(character), bytes);
   return bytes;
 }
 

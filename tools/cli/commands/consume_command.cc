@@ -32,7 +32,8 @@ constexpr int kReopensMax = 1000;
 struct ConsumeArguments {
   std::string directory;
   std::string from = "earliest";
-  std::string from_time;
+  TimeArgument from_time;
+  std::optional<TimestampMs> from_time_ms;  ///< `from_time`, once it is parsed
   std::optional<std::int64_t> last;
   std::optional<std::int64_t> count_max;
   std::optional<std::int64_t> high_watermark;
@@ -100,7 +101,7 @@ class RecordPrinter {
 
 Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments& options) {
   if (options.last) return reader.offset_of_last(*options.last, options.isolation());
-  if (const auto time = parse_time(options.from_time)) {
+  if (const auto time = options.from_time_ms) {
     ONCELOG_TRY_ASSIGN(const auto found, reader.offset_for_time(*time));
     return found.value_or(reader.offsets().log_end);
   }
@@ -242,22 +243,19 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
   }
 }
 
-int run(const ConsumeArguments& options) {
+int run(ConsumeArguments options) {
   if (options.read_committed && options.read_uncommitted) {
     print_error("--read-committed and --read-uncommitted are mutually exclusive");
     return kExitTrouble;
   }
-  const bool by_time = !options.from_time.empty();
+  const bool by_time = options.from_time.is_given();
   if ((by_time && options.last) || (options.from != "earliest" && (by_time || options.last))) {
     print_error("--from, --from-time and --last are mutually exclusive");
     return kExitTrouble;
   }
-  if (by_time && !parse_time(options.from_time)) {
-    print_error(
-        text("--from-time must be ms since 1970 or a time like 2024-05-01T12:00:00Z, not {}",
-             options.from_time));
-    return kExitTrouble;
-  }
+  const auto time = options.from_time.parse("--from-time");
+  if (!time.ok()) return fail(time.error());
+  options.from_time_ms = *time;
   const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
   return consume(*io->files, options);
@@ -279,8 +277,8 @@ void add_consume(Cli& cli) {
           "oncelog consume data/orders-0 --from 1200 --max 10")
       .path("DIR", options->directory, "partition directory")
       .text("--from", options->from, "first offset, or earliest (default) or latest")
-      .text("--from-time", options->from_time,
-            "start at this timestamp: ms since 1970, or 2024-05-01T12:00:00Z")
+      .text("--from-time", options->from_time.value,
+            "start at this timestamp: 13 digits of ms since 1970, or 2024-05-01T12:00:00Z")
       .number("--last", options->last, "start this many records before the end", 0)
       .number("--max", options->count_max, "stop after this many records", 0)
       .flag("--read-committed", options->read_committed,

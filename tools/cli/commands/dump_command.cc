@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/state_json.h"
 #include "tools/common/text.h"
+#include "tools/common/times.h"
 #include "txn/internal/partition_follower.h"
 
 namespace oncelog::tools {
@@ -29,6 +31,8 @@ struct DumpArguments {
   bool json_lines = false;
   RecordFormat format;
   DumpFilter filter;
+  TimeArgument from_time;
+  TimeArgument to_time;
   std::optional<std::int64_t> high_watermark;
 };
 
@@ -245,11 +249,25 @@ class Dump {
   std::vector<std::string> notes_;
 };
 
-int run(const DumpArguments& options) {
+/// Also accepts -1, the timestamp of a record that has none.
+Result<std::optional<TimestampMs>> parse_dump_time(const TimeArgument& time,
+                                                   std::string_view option) {
+  if (time.value == "-1") return std::optional(kNoTimestamp);
+  return time.parse(option);
+}
+
+Status parse_time_range(DumpArguments& options) {
+  ONCELOG_TRY_ASSIGN(options.filter.from_time, parse_dump_time(options.from_time, "--from-time"));
+  ONCELOG_TRY_ASSIGN(options.filter.to_time, parse_dump_time(options.to_time, "--to-time"));
+  return {};
+}
+
+int run(DumpArguments options) {
   if (options.json && options.json_lines) {
     print_error("--json and --jsonl are mutually exclusive");
     return kExitTrouble;
   }
+  if (const Status parsed = parse_time_range(options); !parsed.ok()) return fail(parsed.error());
   const auto io = reader_io();
   if (!io.ok()) return fail(io.error());
   FileSystem& files = *io->files;
@@ -285,9 +303,10 @@ void add_dump(Cli& cli) {
       .number("--producer-id", options->filter.producer_id, "only this producer's batches", 0)
       .number("--from", options->filter.from, "only offsets at or above this", 0)
       .number("--to", options->filter.to, "only offsets below this", 0)
-      .number("--from-time", options->filter.from_time,
-              "only records with this timestamp or later, ms since 1970", -1)
-      .number("--to-time", options->filter.to_time, "only records before this timestamp", -1)
+      .text("--from-time", options->from_time.value,
+            "only records with this timestamp or later: 13 digits of ms since 1970, or "
+            "2024-05-01T12:00:00Z")
+      .text("--to-time", options->to_time.value, "only records before this timestamp")
       .number("--high-watermark", options->high_watermark,
               "override the checkpointed high watermark", 0)
       .action([options] {

@@ -26,7 +26,7 @@ struct GroupsArguments {
   std::string group;
   std::vector<std::string> topics;
   std::optional<std::int64_t> to_offset;
-  std::string to_datetime;
+  TimeArgument to_datetime;
   bool to_earliest = false;
   bool to_latest = false;
   bool deletes = false;
@@ -34,7 +34,7 @@ struct GroupsArguments {
   bool json = false;
 
   std::ptrdiff_t changes() const {
-    const std::array all{to_offset.has_value(), !to_datetime.empty(), to_earliest, to_latest,
+    const std::array all{to_offset.has_value(), to_datetime.is_given(), to_earliest, to_latest,
                          deletes};
     return std::ranges::count(all, true);
   }
@@ -50,17 +50,9 @@ Result<std::optional<ResetTarget>> reset_target_of(const GroupsArguments& argume
   if (arguments.to_offset) target = {Kind::kOffset, *arguments.to_offset};
   if (arguments.to_earliest) target = ResetTarget{Kind::kEarliest};
   if (arguments.to_latest) target = ResetTarget{Kind::kLatest};
-  if (arguments.to_datetime.empty()) return target;
-  // As milliseconds, a date like 20240501 or a time in seconds would select the first record.
-  constexpr std::size_t kMillisecondDigits = 13;
-  const bool is_other_number =
-      !arguments.to_datetime.contains('-') && arguments.to_datetime.size() != kMillisecondDigits;
-  const std::optional<TimestampMs> time = parse_time(arguments.to_datetime);
-  if (time && !is_other_number) return std::optional(ResetTarget{Kind::kTime, *time});
-  return groups_usage_error(
-      text("--to-datetime must be 13 digits of ms since 1970 or a time like 2024-05-01T12:00:00Z, "
-           "not {}",
-           arguments.to_datetime));
+  ONCELOG_TRY_ASSIGN(const auto time, arguments.to_datetime.parse("--to-datetime"));
+  if (time) target = {Kind::kTime, *time};
+  return target;
 }
 
 Result<PositionQuery> position_query_of(const GroupsArguments& arguments) {
@@ -199,8 +191,9 @@ void add_groups(Cli& cli) {
       .text("--group", arguments->group, "only this group; required for a change")
       .texts("--topic", arguments->topics, "only this topic, or its partitions as in orders:0,1")
       .number("--to-offset", arguments->to_offset, "reset to this offset", 0)
-      .text("--to-datetime", arguments->to_datetime,
-            "reset to the first record at or after this time (RFC 3339, or ms since 1970)")
+      .text("--to-datetime", arguments->to_datetime.value,
+            "reset to the first record at or after this time: 13 digits of ms since 1970, or "
+            "2024-05-01T12:00:00Z")
       .flag("--to-earliest", arguments->to_earliest, "reset to the log start offset")
       .flag("--to-latest", arguments->to_latest, "reset to the log end offset")
       .flag("--delete", arguments->deletes, "delete the group, or with --topic only those offsets")

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "storage/internal/java_properties.h"
 #include "storage/internal/own_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -176,12 +177,8 @@ std::string read_meta_property(FileSystem& files, const std::string& data_dir,
                                std::string_view key) {
   const Result<std::string> contents = read_text(files, data_dir + "/meta.properties");
   if (!contents.ok()) return "";
-  const std::string lines = text("\n{}\n", *contents);
-  const std::string prefix = text("\n{}=", key);
-  const std::size_t at = lines.rfind(prefix);
-  if (at == std::string::npos) return "";
-  const std::size_t begin = at + prefix.size();
-  return lines.substr(begin, lines.find_first_of("\r\n", begin) - begin);
+  Result<PropertiesFile> file = parse_java_properties(*contents);
+  return file.ok() ? file->values[std::string(key)] : "";
 }
 
 Result<TopicId> read_partition_topic_id(FileSystem& files, const std::string& partition_dir) {
