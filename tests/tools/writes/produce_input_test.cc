@@ -154,6 +154,32 @@ TEST_F(ProduceInput, NamesTheInvalidJsonLineAndStoresThoseBeforeIt) {
   EXPECT_EQ(stored(), expected);
 }
 
+TEST_F(ProduceInput, RefusesTimestampsInSeconds) {
+  for (const std::string time : {"1000000000", "1714521600", "9999999999"}) {
+    const std::string input = "{\"value\":\"good\"}\n{\"value\":\"v\",\"timestamp\":" + time +
+                              "}\n{\"value\":\"late\"}\n";
+    EXPECT_TRUE(mentions(produce(input, "--input-format json", 2),
+                         "line 2: \"timestamp\" " + time + " looks like seconds"));
+  }
+
+  EXPECT_EQ(stored(), "null\tgood\nnull\tgood\nnull\tgood\n");
+}
+
+TEST_F(ProduceInput, StoresTenDigitTimestampsOfAnExportOrWithForce) {
+  produce(R"({"timestamp":999999999,"value":"a"}
+{"timestamp":10000000000,"value":"b"}
+{"timestamp":1714521600,"value":"c","offset":0})",
+          "--input-format json");
+  produce(R"({"timestamp":1714521601,"value":"d"})", "--input-format json --force");
+
+  EXPECT_EQ(stored_json("own/t-0"),
+            R"({"offset":0,"timestamp":999999999,"key":null,"value":"a","headers":[]}
+{"offset":1,"timestamp":10000000000,"key":null,"value":"b","headers":[]}
+{"offset":2,"timestamp":1714521600,"key":null,"value":"c","headers":[]}
+{"offset":3,"timestamp":1714521601,"key":null,"value":"d","headers":[]}
+)");
+}
+
 TEST_F(ProduceInput, CountsHeadersTowardsTheBatchSize) {
   const std::string line =
       R"({"value":"v","headers":[["h",")" + std::string(600'000, 'x') + "\"]]}\n";

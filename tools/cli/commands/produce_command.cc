@@ -89,7 +89,8 @@ Result<LineAppenderOptions> appender_options(const Log& log, const ProduceArgume
   LineAppenderOptions appender{.format = options.format(),
                                .key_separator = unescape_separator(options.key_separator),
                                .batch_records_max = options.batch_records,
-                               .topic_bytes_max = options.topic_bytes_max};
+                               .topic_bytes_max = options.topic_bytes_max,
+                               .allows_ten_digit_timestamps = options.force};
   ONCELOG_TRY_ASSIGN(appender.batch, first_batch_options(log, options));
   if (options.requires_keys || log.options().cleanup_compact)
     appender.missing_key_advice = options.missing_key_advice();
@@ -280,8 +281,8 @@ void add_produce(Cli& cli) {
       .flag("--transaction", options->transaction, "write all input in one transaction")
       .flag("--abort", options->abort, "abort the transaction instead of committing it")
       .flag("--force", options->force,
-            "allow an internal topic, keyless records in a compacted one, or --config for a "
-            "broker's topic")
+            "allow an internal topic, keyless records in a compacted one, --config for a "
+            "broker's topic, or timestamps that look like seconds")
       .number("--producer-id", options->producer_id,
               "producer id (default: none, or a random one with --transaction)", 0)
       .number("--producer-epoch", options->producer_epoch, "producer epoch", 0, INT16_MAX);

@@ -62,7 +62,8 @@ LineAppender::LineAppender(int input_fd, Log& log, Io& io, LineAppenderOptions o
       batch_bytes_max_(produce_batch_bytes_max(log.options(), options_.topic_bytes_max)),
       lines_(input_fd, input_line_bytes_max(log.options(), options_.format),
              [this] { return end_batch_if_input_is_idle(); }),
-      parser_(lines_, clock_, options_.format, options_.key_separator),
+      parser_(lines_, clock_, options_.format, options_.key_separator,
+              options_.allows_ten_digit_timestamps),
       produced_{options_.batch.producer} {}
 
 Status LineAppender::run() {

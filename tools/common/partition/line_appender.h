@@ -31,6 +31,8 @@ struct LineAppenderOptions {
   std::int64_t topic_bytes_max = INT32_MAX;
   /// If set, a line without a key is an error, and this advice ends its message.
   std::optional<std::string> missing_key_advice = {};
+  /// Otherwise such a timestamp is refused as seconds, unless its line has an offset.
+  bool allows_ten_digit_timestamps = false;
 };
 
 /// The records that the log has acknowledged.

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "tools/common/text.h"
+#include "tools/common/times.h"
 
 namespace oncelog::tools {
 namespace {
@@ -25,6 +26,17 @@ bool is_consume_record(std::string_view line) {
   const Result<Json> json = parse_json(line);
   JsonRecord record;
   return json.ok() && record_from_json(*json, record).ok();
+}
+
+/// Ten digits are 2001 to 2286 in seconds, and 1970 in milliseconds. A line with an offset is from
+/// an export, which is restored as it was.
+Status refuse_timestamp_in_seconds(const Json& line, TimestampMs time) {
+  if (time < 1'000'000'000 || time > 9'999'999'999 || !line["offset"].is_null()) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    text("\"timestamp\" {} looks like seconds; as milliseconds it is {}, so "
+                         "retention could delete the record at once; multiply it by 1000, or use "
+                         "--force",
+                         time, utc_text(time)));
 }
 
 }  // namespace
@@ -100,6 +112,8 @@ Result<const RecordInput*> RecordParser::parse_json_line(std::string_view line) 
   lines_.release_line();
   if (is_consume_summary(json_)) return kNoInputRecord;
   ONCELOG_TRY(record_from_json(json_, from_json_));
+  if (!allows_ten_digit_timestamps_)
+    ONCELOG_TRY(refuse_timestamp_in_seconds(json_, from_json_.input.timestamp_ms));
   if (!from_json_.has_timestamp) from_json_.input.timestamp_ms = clock_.wall_ms();
   return &std::as_const(from_json_.input);
 }

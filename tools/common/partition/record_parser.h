@@ -31,13 +31,19 @@ class RecordParser {
  public:
   /// With an empty `key_separator`, text and raw records have no key. `clock` gives a record its
   /// timestamp if the line has none.
-  RecordParser(LineReader& lines, Clock& clock, InputFormat format, std::string key_separator)
-      : lines_(lines), clock_(clock), format_(format), key_separator_(std::move(key_separator)) {}
+  RecordParser(LineReader& lines, Clock& clock, InputFormat format, std::string key_separator,
+               bool allows_ten_digit_timestamps)
+      : lines_(lines),
+        clock_(clock),
+        format_(format),
+        key_separator_(std::move(key_separator)),
+        allows_ten_digit_timestamps_(allows_ten_digit_timestamps) {}
 
   /// Returns a record that is valid until the next call, or null at the end of the input.
   ///
   /// Errors:
   /// - kInvalidArgument: the input is UTF-16 or UTF-32, or a line of JSON is not a record.
+  /// - kInvalidArgument: a line without an offset has a timestamp of ten digits, unless allowed.
   /// - Those of `LineReader::next`.
   Result<const RecordInput*> next();
   /// The line number of the last record, counted from 1.
@@ -64,6 +70,7 @@ class RecordParser {
   Clock& clock_;
   const InputFormat format_;
   const std::string key_separator_;
+  const bool allows_ten_digit_timestamps_;
   RecordInput record_;  // points into the line
   Json json_;
   JsonRecord from_json_;        // points into `json_`
