@@ -19,7 +19,8 @@ target_sources(oncelog_s3
     include/oncelog/s3.h)
 
 # Only the header: the library is loaded at run time. The C API contains this client, and a project
-# that builds it for local logs must not need libcurl.
+# that builds it for local logs must not need libcurl. libcrypto is loaded in the same way, and
+# needs no header.
 find_path(ONCELOG_CURL_INCLUDE_DIR curl/header.h)
 if(ONCELOG_CURL_INCLUDE_DIR)
   oncelog_header_version(curl_version ${ONCELOG_CURL_INCLUDE_DIR}/curl/curlver.h LIBCURL_VERSION_NUM)
@@ -33,8 +34,9 @@ if(ONCELOG_CURL_INCLUDE_DIR)
     credentials.cc
     flat_json.cc
     http_client.cc
+    libcrypto.cc
     libcurl.cc
-    md5.cc
+    request_signature.cc
     retries.cc
     s3_client.cc
     s3_store.cc

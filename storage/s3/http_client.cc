@@ -6,12 +6,14 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
+#include <ctime>
 #include <exception>
 #include <new>
 #include <utility>
 
 #include "storage/s3/flat_json.h"
 #include "storage/s3/libcurl.h"
+#include "storage/s3/request_signature.h"
 #include "storage/s3/s3_text.h"
 
 namespace oncelog::s3 {
@@ -22,6 +24,8 @@ constexpr long kStallBytesPerSecond = 1024;
 constexpr int kPollMs = 1000;
 /// A listing of 1,000 keys of the greatest length is smaller.
 constexpr std::size_t kBodyBytesMax = 8 << 20;
+/// CURLMOPT_QUICK_EXIT, which the headers lack before 8.20.
+constexpr auto kMultiQuickExit = static_cast<CURLMoption>(21);
 
 /// What the attempts of one request share.
 struct Attempts {
@@ -46,8 +50,7 @@ std::string error_field(const std::string& body, const std::string& name) {
   return (*json)[json->contains(name) ? name : lower_case(name)];
 }
 
-/// libcurl resolves `.` and `..` in a path, so the request would reach another object. From 8.14
-/// on, it cannot sign a request unless it does so.
+/// libcurl resolves `.` and `..` in a path, so the request would reach another object.
 Status check_path(const std::string& url) {
   const std::string path = url.substr(0, url.find('?'));
   for (const char* part : {"/./", "/../"}) {
@@ -55,6 +58,13 @@ Status check_path(const std::string& url) {
       return make_error(ErrorCode::kInvalidArgument, "a part of the key is '.' or '..'").at(path);
   }
   return {};
+}
+
+/// Leaves only the option that keeps libcurl from waiting for a name lookup. Some versions read it
+/// when a transfer is stopped, and others when the handle is freed.
+void reset_options(CURL* easy) {
+  curl().easy_reset(easy);
+  curl().easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
 }
 
 /// The options and callbacks of one attempt. The destructor clears them from the handle.
@@ -68,17 +78,16 @@ class Transfer {
   Transfer(const Transfer&) = delete;
   Transfer& operator=(const Transfer&) = delete;
   ~Transfer() {
-    curl().easy_reset(easy_);
+    reset_options(easy_);
     curl().slist_free_all(headers_);
   }
 
-  CURLcode configure(const HttpOptions& options) {
+  CURLcode configure(const HttpOptions& options, const std::vector<std::string>& headers) {
     set(CURLOPT_URL, request_.url.c_str());
     set(CURLOPT_CUSTOMREQUEST, request_.method);
     set(CURLOPT_PROXY, "");
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_QUICK_EXIT, 1L);  // a stop does not wait for a name lookup
     set(CURLOPT_CONNECTTIMEOUT, options.connect_timeout_s);
     set(CURLOPT_LOW_SPEED_LIMIT, kStallBytesPerSecond);
     set(CURLOPT_LOW_SPEED_TIME, options.stall_timeout_s);
@@ -87,17 +96,12 @@ class Transfer {
     set(CURLOPT_WRITEFUNCTION, &on_write);
     set(CURLOPT_WRITEDATA, this);
     if (!options.ca_file.empty()) set(CURLOPT_CAINFO, options.ca_file.c_str());
-    for (const std::string& header : request_.headers) {
+    for (const std::string& header : headers) {
       curl_slist* const longer = curl().slist_append(headers_, header.c_str());
       if (longer == nullptr) return CURLE_OUT_OF_MEMORY;
       headers_ = longer;
     }
     set(CURLOPT_HTTPHEADER, headers_);
-    if (const HttpRequest::Signer& signer = request_.signer; !signer.region.empty()) {
-      set(CURLOPT_AWS_SIGV4, ("aws:amz:" + signer.region + ":s3").c_str());
-      set(CURLOPT_USERNAME, signer.key_id.c_str());
-      set(CURLOPT_PASSWORD, signer.secret.c_str());
-    }
     if (request_.body != nullptr) {
       set(CURLOPT_UPLOAD, 1L);
       set(CURLOPT_INFILESIZE_LARGE, curl_off_t{request_.body->size});
@@ -260,12 +264,22 @@ class Transfer {
 /// The multi handle keeps the socket between requests, and lets another thread interrupt a wait.
 class HttpClient::Connection {
  public:
+  Connection() {
+    if (!multi_ || !easy_) throw std::bad_alloc();
+    reset_options(easy_.get());
+    // From 8.20 on, name lookups belong to the multi handle. Earlier versions refuse the option.
+    curl().multi_setopt(multi_.get(), kMultiQuickExit, 1L);
+  }
+
   Result<HttpResponse> send(const HttpRequest& request, const std::string& peer,
                             const HttpOptions& options, Attempts& attempts,
                             const std::stop_token& stop) {
-    if (!multi_ || !easy_) throw std::bad_alloc();
     Transfer transfer(easy_.get(), request, peer, attempts);
-    CURLcode code = transfer.configure(options);
+    // A signature expires, so each attempt has its own.
+    ONCELOG_TRY_ASSIGN(const std::vector<std::string> headers,
+                       request.signer.region.empty() ? request.headers
+                                                     : sign_request(request, std::time(nullptr)));
+    CURLcode code = transfer.configure(options, headers);
     if (code == CURLE_OK) code = run(stop);
     if (code == CURLE_AGAIN) return transfer.failure("it was stopped");
     return transfer.finish(code);

@@ -39,7 +39,7 @@ struct HttpRequest {
   };
 
   const char* method = "GET";
-  std::string url = {};  ///< encoded; a signed request's query must be sorted
+  std::string url = {};  ///< encoded; if it is signed, as `sign_request` requires
   std::vector<std::string> headers = {};
   const ObjectSource* body = nullptr;
   /// Receives the body of a successful response, each byte once even if the request is repeated.
@@ -73,7 +73,7 @@ class HttpClient {
   ///
   /// Errors:
   /// - kRemoteUnavailable: there was no complete response, or `stop` was requested.
-  /// - Those of the request's body, sink and precondition.
+  /// - Those of `sign_request`, and of the request's body, sink and precondition.
   Result<HttpResponse> send(const HttpRequest& request, const std::string& peer,
                             const std::stop_token& stop);
 

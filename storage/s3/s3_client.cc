@@ -5,7 +5,7 @@
 #include <span>
 
 #include "storage/base/base64.h"
-#include "storage/s3/md5.h"
+#include "storage/s3/libcrypto.h"
 #include "storage/s3/s3_text.h"
 
 namespace oncelog::s3 {
@@ -18,10 +18,13 @@ Result<std::string> checksum_header(Checksum kind, const ObjectSource& source,
       big_endian[i] = static_cast<std::byte>(source.crc32c >> (24 - 8 * i));
     return "x-amz-checksum-crc32c: " + encode_base64(big_endian);
   }
-  Md5 md5;
+  ONCELOG_TRY_ASSIGN(Digest md5, Digest::start(Digest::Kind::kMd5));
   for (std::size_t index = 0; !stop.stop_requested(); ++index) {
     ONCELOG_TRY_ASSIGN(const std::span<const std::byte> chunk, source.chunk(index));
-    if (chunk.empty()) return "Content-MD5: " + encode_base64(std::move(md5).finish());
+    if (chunk.empty()) {
+      ONCELOG_TRY_ASSIGN(const std::string hash, std::move(md5).finish());
+      return "Content-MD5: " + encode_base64(std::as_bytes(std::span(hash)));
+    }
     md5.update(chunk);
   }
   return make_error(ErrorCode::kRemoteUnavailable, "the upload was stopped");
@@ -84,10 +87,11 @@ Result<bool> S3Client::remove_together(std::span<const std::string> keys,
   }
   xml += "</Delete>";
   const ObjectSource body = ObjectSource::of(std::as_bytes(std::span(xml)));
-  ONCELOG_TRY_ASSIGN(const std::string checksum, checksum_header(Checksum::kMd5, body, stop));
+  const Result<std::string> checksum = checksum_header(Checksum::kMd5, body, stop);
+  if (!checksum.ok()) return false;  // a system with only FIPS algorithms has no MD5
   HttpRequest request{.method = "POST",
                       .url = address_.bucket_url + "/?delete=",
-                      .headers = {checksum},
+                      .headers = {*checksum},
                       .body = &body};
   ONCELOG_TRY_ASSIGN(const HttpResponse response, send(std::move(request), stop));
   return response.ok() && response.body.contains("<DeleteResult") &&

@@ -51,7 +51,7 @@ class S3Client {
                            const std::stop_token& stop,
                            std::function<Status()> precondition = nullptr);
   Status remove(const std::string& key, const std::stop_token& stop);
-  /// Sends DeleteObjects. Returns false if the server lacks that request, or has kept an object.
+  /// Sends DeleteObjects. Returns false if that request is unavailable, or has kept an object.
   Result<bool> remove_together(std::span<const std::string> keys, const std::stop_token& stop);
 
   /// An error at the object's s3:// URL.

@@ -12,6 +12,7 @@
 
 #include "storage/base/thread_annotations.h"
 #include "storage/s3/credential_chain.h"
+#include "storage/s3/libcrypto.h"
 #include "storage/s3/libcurl.h"
 #include "storage/s3/s3_client.h"
 #include "storage/s3/s3_text.h"
@@ -185,6 +186,7 @@ Result<std::shared_ptr<ObjectStore>> make_store(const Address& address,
                                                 const Environment& environment,
                                                 HttpOptions options) {
   ONCELOG_TRY(load_libcurl());
+  ONCELOG_TRY(load_libcrypto());
   options.ca_file = address.ca_file;
   auto http = std::make_unique<HttpClient>(std::move(options));
   ONCELOG_TRY_ASSIGN(auto credentials, find_credentials(environment, address, *http));

@@ -38,6 +38,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_install_test(OldLibrariesAreRefused requirements.sh old_libraries)
   if(ONCELOG_CURL_INCLUDE_DIR)
     oncelog_add_install_test(AnOldLibcurlDisablesOnlyS3 requirements.sh old_libcurl)
+    oncelog_add_install_test(S3NamesAHashThatLibcryptoLacks requirements.sh unusable_libcrypto)
   endif()
   # The program as ONCELOG_WITH_BROKER=OFF links it, from the objects of this build.
   add_executable(oncelog_without_broker

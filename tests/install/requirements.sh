@@ -47,6 +47,14 @@ END
   echo record | "$build_dir/bin/oncelog" produce data/t-0
 }
 
+check_unusable_libcrypto() {
+  export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=secret
+  printf '%s\n' 'openssl_conf = init' '[init]' 'providers = providers' '[providers]' 'null = null' \
+    '[null]' 'activate = 1' >no-hashes.cnf
+  OPENSSL_CONF=$scratch/no-hashes.cnf expect_refusal 'libcrypto cannot compute SHA256' \
+    "$build_dir/bin/oncelog" remote list --url s3://logs/a --endpoint http://127.0.0.1:1
+}
+
 check_memory_limit() {
   # shellcheck source=.ci/setup.sh
   source "$source_dir/.ci/setup.sh"

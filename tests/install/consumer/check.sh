@@ -21,9 +21,10 @@ done
 diff <(cd "$here/../../.." && find storage recovery txn -path '*/include/oncelog/*.h' -printf '%f\n' | sort) \
   <(find "$scratch/library/include/oncelog" -type f -printf '%f\n' | sort)
 
-# OpenSSL is a dependency of the program only.
-if grep -rlE 'OpenSSL|lib(ssl|crypto)|-l(ssl|crypto)' "$scratch/library"/{include,lib*} ||
-  nm --undefined-only "$(find "$scratch/library" -name liboncelog.a)" | grep -E ' (SSL|EVP|X509|RAND)_'; then
+# Only the program links OpenSSL. The S3 client loads libcrypto at run time.
+if grep -rlE '<openssl/|OpenSSL|libssl|libcrypto\.(a|so$)|-l(ssl|crypto)' -I "$scratch/library"/{include,lib*} ||
+  grep -rE '^(Requires|Libs).*(openssl|crypto)' --include='*.pc' "$scratch/library" ||
+  find "$scratch/library" -name 'liboncelog*.a' -exec nm --undefined-only {} + | grep -E ' (SSL|EVP|X509|RAND)_'; then
   echo "the library depends on OpenSSL"
   exit 1
 fi
@@ -38,8 +39,9 @@ cmake --build "$scratch/cmake" -- --quiet
 "$scratch/cmake/consumer" "$scratch/data"
 "$scratch/cmake/simulated"
 "$scratch/cmake/bucket"
-if readelf --dynamic "$scratch/cmake/bucket" "$scratch"/prefix/lib*/liboncelog_c.so | grep libcurl; then
-  echo "libcurl is linked, not loaded at run time"
+if readelf --dynamic "$scratch/cmake/bucket" "$scratch"/prefix/lib*/liboncelog_c.so |
+  grep -E 'lib(curl|ssl|crypto)'; then
+  echo "libcurl or OpenSSL is linked, not loaded at run time"
   exit 1
 fi
 

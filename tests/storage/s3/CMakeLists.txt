@@ -5,9 +5,11 @@ if(ONCELOG_CURL_INCLUDE_DIR AND NOT CMAKE_CROSSCOMPILING)
     contract_test.cc
     credentials_test.cc
     mock_s3.cc
+    name_lookup_test.cc
     retries_test.cc
     s3_store_test.cc
     settings_test.cc
+    signature_test.cc
     text_test.cc)
   target_link_libraries(oncelog_s3_tests PRIVATE oncelog_s3 oncelog_sim)
 endif()

@@ -26,8 +26,8 @@ struct ObjectStoreSettings {
 
 /// Returns the bucket that the settings name, without contacting it.
 ///
-/// An s3:// URL loads libcurl. The credentials come from the first of these that is set, and are
-/// renewed before they expire:
+/// An s3:// URL loads libcurl and libcrypto. The credentials come from the first of these that is
+/// set, and are renewed before they expire:
 /// - AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, with AWS_SESSION_TOKEN.
 /// - AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN.
 /// - The profile AWS_PROFILE of ~/.aws/credentials and ~/.aws/config, which are read for each
@@ -43,7 +43,8 @@ struct ObjectStoreSettings {
 /// Errors:
 /// - kInvalidArgument: a setting, variable or file is malformed; the message begins with its name.
 ///   `Error::cause` identifies the settings `endpoint`, `region` and `credentials`.
-/// - kUnsupported: libcurl is missing or older than 7.88, or the build lacked its headers.
+/// - kUnsupported: libcurl is missing or older than 7.88, or the build lacked its headers; or
+///   libcrypto.so.3 is missing.
 Result<std::shared_ptr<ObjectStore>> make_object_store(const ObjectStoreSettings& settings);
 
 /// Messages for the operator about configuration that `make_object_store` ignores, such as a
