@@ -69,6 +69,15 @@ TEST(SimRun, AccusesNobodyOfWhatTheHarnessDid) {
   }
 }
 
+// On a full disk, one append fails before a reload, and the next ones after it, at the same offset.
+TEST(SimRun, AllowsForAReloadBetweenTheErrorsOfPipelinedAppends) {
+  SeedsOptions options;
+  options.first = options.last = 2964473324;
+  options.workloads = Workloads::kLog;
+
+  EXPECT_EQ(text_of(run_seeds(options).tally.failures), "");
+}
+
 // A block of another log that brought a whole batch with it to where one began was served, and
 // called broken: but nothing in a batch says to which log it belongs (`torture sim`).
 TEST(DiskDamage, PutsNoWholeBatchOfAnotherLogWhereOneBegins) {

@@ -111,7 +111,8 @@ bool Workload::is_settled() const {
 }
 
 bool Workload::is_in_doubt() const {
-  // The log can reload between two operations. Their failed appends then had the same offsets.
+  // The log can reload between two operations, or between two errors if it has held an append back.
+  // The failed appends then had the same offsets.
   const auto overlap = [](const LogStatus& facts) {
     return !facts.full.empty() && facts.full_since != facts.full_until;
   };
@@ -203,6 +204,7 @@ void Workload::perform(const Operation& operation) {
 }
 
 void Workload::poll(std::int64_t timeout_ns) {
+  ++polls_;
   if (responses_ == nullptr) {
     store_->poll(timeout_ns);
     return;

@@ -118,8 +118,9 @@ class Workload {
     /// The batches that failed with a full disk, in order. They may be stored until the log
     /// reloads.
     std::vector<std::pair<BatchNumber, std::int32_t>> full;
-    std::uint64_t full_since = 0;       // the operation that sent the first of them
-    std::uint64_t full_until = 0;       // and the last
+    /// For the first and the last of them: the operation that sent it, and the poll of its error.
+    std::pair<std::uint64_t, std::uint64_t> full_since;
+    std::pair<std::uint64_t, std::uint64_t> full_until;
     std::vector<BatchNumber> rejected;  // by a full directory on arrival, so never written
     Offset acked_end = 0;               // according to the responses
     bool stale = false;                 // the clients must reread their producer state
@@ -201,6 +202,7 @@ class Workload {
   std::shared_ptr<ResponseQueue> responses_;  // null if responses arrive on this thread
   BatchNumber last_batch_ = 0;
   std::uint64_t operations_ = 0;
+  std::uint64_t polls_ = 0;
   LeaderEpoch leader_epoch_ = 0;
   bool begun_ = false;
   bool closed_clean_ = false;

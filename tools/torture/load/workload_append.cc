@@ -259,8 +259,8 @@ void Workload::on_error(const InFlight& what, BatchNumber batch, const Error& er
     } else {
       refuse_rejected(what.log);
     }
-    if (facts.full.empty()) facts.full_since = what.operation;
-    facts.full_until = what.operation;
+    facts.full_until = {what.operation, polls_};
+    if (facts.full.empty()) facts.full_since = facts.full_until;
     facts.full.emplace_back(batch, what.records);
     return;
   }
