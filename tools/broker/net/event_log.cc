@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-#include "storage/base/time_text.h"
 #include "tools/broker/net/line_writer.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
+#include "tools/common/times.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -7,9 +7,9 @@
 #include <arpa/inet.h>
 #include <openssl/x509v3.h>
 
-#include "storage/base/time_text.h"
 #include "tools/broker/tls/distinguished_name.h"
 #include "tools/common/text.h"
+#include "tools/common/times.h"
 
 namespace oncelog::tools::broker {
 namespace {
