@@ -88,6 +88,7 @@ add_library(oncelog_broker STATIC
   handlers/coordinators/offset_apis.cc
   handlers/coordinators/producers.cc
   handlers/coordinators/transactions.cc
+  handlers/records/batch_growth.cc
   handlers/records/delete_records.cc
   handlers/records/fetch.cc
   handlers/records/fetch_examiner.cc
@@ -142,6 +143,7 @@ add_library(oncelog_broker STATIC
   requests/peer.cc
   requests/refused_batches.cc
   requests/rejection_log.cc
+  requests/request_memory.cc
   sasl/authentication_log.cc
   sasl/mechanism_client.cc
   sasl/mechanism_server.cc
@@ -158,7 +160,6 @@ add_library(oncelog_broker STATIC
   server/client.cc
   server/connection.cc
   server/frame_reader.cc
-  server/request_memory.cc
   server/server.cc
   server/session.cc
   server/unauthenticated_connections.cc

@@ -15,6 +15,8 @@ if(ONCELOG_BUILD_TOOLS)
     fetch_session_test.cc
     journal_test.cc
     log_rate_limit_test.cc
+    network_threads_test.cc
+    overload_test.cc
     pipelining_test.cc
     produce_fetch_test.cc
     producer_window_test.cc

@@ -1,11 +1,11 @@
 // The broker on the shared journal: its default, its flushes, and fetches from memory.
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
 #include <memory>
+#include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -14,6 +14,7 @@
 #include "tests/support/stored_batches.h"
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/metadata/metadata_log.h"
+#include "tools/broker/requests/shared_pool.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -226,36 +227,40 @@ TEST(BrokerFetch, SendsARemainderWithLegacyBatchesAsItIsStored) {
             std::string::npos);
 }
 
-TEST(CopiedRecordsTest, ReuseTheMemoryOfTheLastResponse) {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-  GTEST_SKIP() << "the sanitizer replaces the allocator";
-#endif
-  const auto faults_of_response = [] {
-    rusage before{};
-    ::getrusage(RUSAGE_THREAD, &before);
-    {
-      std::vector<RecordSet> partitions(40, {.copied = std::vector<std::byte>(50'000)});
-      Wire wire(WireFormat{});
-      for (RecordSet& records : partitions)
-        wire.records(records);
-    }
-    rusage after{};
-    ::getrusage(RUSAGE_THREAD, &after);
-    return after.ru_minflt - before.ru_minflt;
+TEST(CopiedRecordsTest, ReuseTheMemoryOfAnotherThreadsResponse) {
+  const std::vector<std::byte> records(CopiedRecords::kResponseBytesMax);
+  const auto blocks_of_response = [&records] {
+    ResponseCopies copies;
+    std::vector<std::span<std::byte>> pieces;
+    copies.append(records, pieces);
+    std::set<const std::byte*> blocks;
+    for (const std::span<std::byte> piece : pieces)
+      blocks.insert(piece.data());
+    return blocks;
   };
-  keep_memory_between_responses();
-  faults_of_response();
-  faults_of_response();
+  std::set<const std::byte*> first;
+  std::jthread([&] { first = blocks_of_response(); }).join();
 
-  EXPECT_LT(faults_of_response(), 100);
+  EXPECT_EQ(blocks_of_response(), first);
+}
+
+TEST(SharedPool, KeepsNoMoreThanItsLimit) {
+  SharedPool<std::string> pool(10);
+  pool.give_back(std::make_unique<std::string>("kept"), 6);
+  pool.give_back(std::make_unique<std::string>("freed"), 6);
+
+  EXPECT_EQ(*pool.take(), "kept");
+  EXPECT_EQ(*pool.take(), "");
 }
 
 TEST(CopiedRecordsTest, AreCountedUntilTheMessageIsDestroyed) {
   const CopiedRecords copied;
   Wire wire(WireFormat{});
   {
-    RecordSet records{.copied = {std::byte{1}},
-                      .charge = copied.charge(CopiedRecords::kBudgetBytes)};
+    const auto copies = std::make_shared<ResponseCopies>();
+    RecordSet records{.owner = copies};
+    copies->append(std::vector{std::byte{1}}, records.pieces);
+    copies->keep(copied.charge(CopiedRecords::kBudgetBytes));
     wire.records(records);
   }
   Encoded message = std::move(wire).take();

@@ -1,94 +1,22 @@
 // The broker with its sockets, on the real machine.
 #include "tools/broker/server/server.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
-#include <future>
 #include <iostream>
 #include <random>
 #include <thread>
 
 #include <gtest/gtest.h>
-#include <netinet/in.h>
 
 #include "tests/support/waiting.h"
 #include "tests/tools/broker/captured_requests.h"
 #include "tests/tools/broker/requests.h"
-#include "tools/broker/net/network_threads.h"
-#include "tools/common/io_files.h"
+#include "tests/tools/broker/threaded_broker.h"
 
 namespace oncelog::tools::broker {
 namespace {
-
-/// A broker on a thread of its own, in a directory that goes with it.
-class RunningBroker {
- public:
-  explicit RunningBroker(const Server::Limits& limits = {}, BrokerOptions options = {})
-      : options_(std::move(options)) {
-    std::promise<std::int32_t> port;
-    std::future<std::int32_t> ready = port.get_future();
-    thread_ = std::thread([this, limits, &port] { run(limits, port); });
-    port_ = ready.get();
-  }
-  RunningBroker(const RunningBroker&) = delete;
-  RunningBroker& operator=(const RunningBroker&) = delete;
-  ~RunningBroker() {
-    if (!thread_.joinable()) return;
-    EXPECT_TRUE(stop().ok());
-  }
-
-  /// Lets requests end, for so long.
-  Status stop(std::int64_t patience_ms = 1000) {
-    loop_->post([this, patience_ms] { server_->close(patience_ms, [this] { loop_->stop(); }); });
-    thread_.join();
-    return closed_;
-  }
-  Client client() const { return Client::connect("127.0.0.1", port_).value(); }
-  std::int32_t port() const { return port_; }
-  std::size_t connection_count() const {
-    std::promise<std::size_t> count;
-    loop_->post([&] { count.set_value(server_->connection_count()); });
-    return count.get_future().get();
-  }
-
- private:
-  void run(const Server::Limits& limits, std::promise<std::int32_t>& port) {
-    Descriptor socket = listen_on("127.0.0.1", 0).value();
-    const std::int32_t number = port_of(socket);
-    loop_ = EventLoop::make().value();
-    const auto threads = NetworkThreads::make(*loop_, 3).value();
-    const std::vector<EventLoop*> loops = threads->loops();
-    BrokerOptions& options = options_;
-    options.network_loops.assign(loops.begin(), loops.end());
-    options.data_dirs = {directory_.path()};
-    options.port = number;
-    options.internal_partitions = 1;
-    options.logs_max = 500;
-    options.journal_bytes_max = 8 << 20;
-
-    const std::unique_ptr<Broker> broker = Broker::open(*loop_, options).value();
-
-    Server server(*loop_, *broker, std::move(socket), limits);
-    server_ = &server;
-    EXPECT_TRUE(server.start(loops).ok());
-    EXPECT_TRUE(threads->start().ok());
-    port.set_value(number);
-    loop_->run();
-    threads->stop();
-    closed_ = broker->close();
-  }
-
-  TemporaryDirectory directory_ = TemporaryDirectory::make("oncelog-server").value();
-  BrokerOptions options_;
-  std::unique_ptr<EventLoop> loop_;
-  Server* server_ = nullptr;
-  std::int32_t port_ = 0;
-  Status closed_;
-  std::thread thread_;
-};
 
 void create(Client& client, const std::string& topic) {
   const CreateTopicsRequest request{{{topic, 1, 1, {}, {}}}, 1000, false};
@@ -109,24 +37,8 @@ std::vector<std::string> fetch(Client& client, const std::string& topic, Offset 
                      : std::vector<std::string>{to_string(answer.error())};
 }
 
-/// A connection that has sent `bytes` and waits for nothing.
-Descriptor send_bytes(std::int32_t port, std::string_view bytes) {
-  Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  // Each from another address of this machine: the ports of one are used up after a few seconds.
-  static std::atomic<std::uint32_t> last{INADDR_LOOPBACK};
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK + ++last % 0xffff00);
-  static_cast<void>(::bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)));
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  if (::connect(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0)
-    static_cast<void>(::send(socket.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL));
-  return socket;
-}
-
 TEST(Server, GivesBackLargeRecordsToManyClients) {
-  const RunningBroker broker;
+  const ThreadedBroker broker;
   Client first = broker.client();
   create(first, "orders");
   std::vector<Client> idle;
@@ -149,7 +61,7 @@ TEST(Server, GivesBackLargeRecordsToManyClients) {
 }
 
 TEST(Server, StopsAlthoughAReaderStillWaits) {
-  RunningBroker broker;
+  ThreadedBroker broker;
   Client client = broker.client();
   create(client, "orders");
   std::thread reader([&] {
@@ -164,7 +76,7 @@ TEST(Server, StopsAlthoughAReaderStillWaits) {
 
 // What makes topics runs on another thread, and went on with them when they were gone.
 TEST(Server, StopsWhileTopicsAreMade) {
-  RunningBroker broker;
+  ThreadedBroker broker;
   const CreateTopicsRequest request{{{"orders", 400, 1, {}, {}}}, 1000, false};
   const std::vector<std::byte> bytes = encode_request({kCreateTopics, 4, 1, "test"}, request);
   send_bytes(broker.port(), {reinterpret_cast<const char*>(bytes.data()), bytes.size()});
@@ -174,16 +86,16 @@ TEST(Server, StopsWhileTopicsAreMade) {
   EXPECT_TRUE(broker.stop(0).ok());
 }
 
-// Four bytes are enough to claim all the memory that there is for requests.
+// A length and an API key are enough to take a step of the memory.
 TEST(Server, ServesWritersWhileAnotherNeverFinishesItsRequest) {
   Server::Limits limits;
   limits.memory_bytes_max = 1 << 20;
   // No ordinary timeout frees the memory: the producer is served only if the other is evicted.
   limits.connection.silence_ms = limits.connection.idle_ms = 86'400'000;
-  const RunningBroker broker(limits);
+  const ThreadedBroker broker(limits);
   Client client = broker.client();
   create(client, "orders");
-  const Descriptor silent = send_bytes(broker.port(), std::string("\x00\x10\x00\x00", 4));
+  const Descriptor silent = send_bytes(broker.port(), std::string("\x00\x10\x00\x00\x00\x00", 6));
   ASSERT_TRUE(client.call<MetadataResponse>(kMetadata, 8, MetadataRequest{}).ok());
 
   EXPECT_EQ(produce(client, "orders", std::string(50'000, 'x')), KafkaError::kNone);
@@ -192,7 +104,7 @@ TEST(Server, ServesWritersWhileAnotherNeverFinishesItsRequest) {
 TEST(Server, TakesAsManyConnectionsAsAllowed) {
   Server::Limits limits;
   limits.connections_max = 2;
-  const RunningBroker broker(limits);
+  const ThreadedBroker broker(limits);
   Client first = broker.client();
   Client second = broker.client();
   create(first, "a");
@@ -209,7 +121,7 @@ TEST(Server, LimitsTheConnectionsOfEachAddress) {
     BrokerOptions options;
     options.connections_per_ip_max = 1;
     if (limit > 1) options.connections_by_host["127.0.0.1"] = limit;
-    const RunningBroker broker({}, options);
+    const ThreadedBroker broker({}, options);
     std::vector<Client> clients;
     for (std::int32_t i = 0; i < 3; ++i) {
       clients.push_back(broker.client());
@@ -241,7 +153,7 @@ TEST(Server, KeepsServingWhileOthersSendNonsense) {
   const std::uint64_t wanted = number_from("ONCELOG_REQUESTS", 4000);
   const std::uint64_t seed = number_from("ONCELOG_SEED", std::random_device{}());
   SCOPED_TRACE("ONCELOG_SEED=" + std::to_string(seed));
-  const RunningBroker broker;
+  const ThreadedBroker broker;
   Client client = broker.client();
   create(client, "honest");
   std::atomic<bool> stopped{false};

@@ -2,7 +2,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <array>
 #include <list>
+#include <string>
 
 #include <gtest/gtest.h>
 
@@ -11,7 +13,7 @@
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/line_writer.h"
 #include "tools/broker/requests/disk_backlog.h"
-#include "tools/broker/server/request_memory.h"
+#include "tools/broker/requests/request_memory.h"
 
 namespace oncelog::tools::broker {
 
@@ -21,10 +23,14 @@ class RequestShares : public ::testing::Test {
  protected:
   static constexpr std::size_t kMiB = 1 << 20;
 
+  using Account = std::shared_ptr<RequestMemory::Account>;
+
+  static Account new_account() { return std::make_shared<RequestMemory::Account>(); }
+
   /// Receives as much of a request as the memory allows, up to `sent` bytes.
-  std::size_t upload(std::size_t size, std::size_t sent,
-                     const RequestMemory::Account& account = std::make_shared<std::size_t>()) {
-    RequestMemory::Charge& charge = charges_.emplace_back(*memory_, account, size);
+  std::size_t upload(std::size_t size, std::size_t sent, const Account& account = new_account(),
+                     bool is_produce = true) {
+    RequestMemory::Charge& charge = charges_.emplace_back(*memory_, account, size, is_produce);
     std::size_t received = 0;
     while (received < sent) {
       const std::size_t allowed = charge.extend(received);
@@ -33,6 +39,28 @@ class RequestShares : public ::testing::Test {
     return received;
   }
 
+  /// Lets the last request wait. `granted` returns `name` once it may continue.
+  void wait(char name) {
+    charges_.back().wait(loop_, [this, name] { granted_ += name; });
+  }
+  void grow(char name, std::size_t bytes) {
+    ASSERT_EQ(upload(100, 100), 100U);
+    charges_.back().grow(bytes, loop_, [this, name] { granted_ += name; });
+  }
+  std::string granted() {
+    while (loop_.run_one()) {
+    }
+    return std::exchange(granted_, {});
+  }
+  /// Uses exactly the limit, so the overdraft stays free.
+  void fill() {
+    while (memory_->used() < 16 * kMiB) {
+      const std::size_t size = std::min(kMiB, 16 * kMiB - memory_->used());
+      ASSERT_EQ(upload(size, size), size);
+    }
+  }
+
+  std::string granted_;
   SimClock clock_;
   SimLoop loop_{clock_};
   std::shared_ptr<RequestMemory> memory_ = std::make_shared<RequestMemory>(16 * kMiB);
@@ -59,11 +87,101 @@ TEST_F(RequestShares, LargeUploadsLeaveHalfAndOneOfThemCanAlwaysFinish) {
 }
 
 TEST_F(RequestShares, OneConnectionStopsAtAQuarter) {
-  const auto account = std::make_shared<std::size_t>();
+  const Account account = new_account();
   for (int i = 0; i < 20; ++i)
     upload(kMiB, kMiB, account);
   EXPECT_EQ(memory_->used(), 5 * kMiB);
-  EXPECT_EQ(upload(100, 100, account), 100U);
+  EXPECT_EQ(upload(100, 100, account), 0U);
+  wait('a');
+  EXPECT_FALSE(memory_->is_short(100));
+  charges_.pop_front();
+  EXPECT_EQ(granted(), "a");
+}
+
+TEST_F(RequestShares, ASmallRequestWaitsOnlyForTheEarlierOnesOfItsConnection) {
+  const Account account = new_account();
+  upload(100, 100, account);
+  fill();
+  EXPECT_EQ(upload(kMiB, kMiB), kMiB);
+  EXPECT_EQ(upload(kMiB, kMiB), 0U);
+  wait('a');
+  EXPECT_EQ(upload(100, 100), 100U);
+  EXPECT_EQ(upload(100, 100, account), 0U);
+  wait('b');
+  EXPECT_EQ(granted(), "");
+
+  charges_.pop_front();
+
+  EXPECT_EQ(granted(), "b");
+}
+
+// It may then wait for a Produce, and that for a follower's large fetch.
+TEST_F(RequestShares, ASmallRequestLeavesTheOverdraftToOthers) {
+  const Account account = new_account();
+  upload(100, 100, account);
+  fill();
+
+  EXPECT_EQ(upload(100, 100, account, false), 0U);
+  EXPECT_EQ(upload(kMiB, kMiB, new_account(), false), kMiB);
+}
+
+TEST_F(RequestShares, WaitingRequestsContinueInTheirOrderUnlessTheyAreGone) {
+  upload(kMiB, kMiB);
+  const std::array accounts{new_account(), new_account(), new_account()};
+  for (const Account& account : accounts)
+    upload(100, 100, account);
+  fill();
+  char name = 'a';
+  for (const Account& account : accounts) {
+    EXPECT_EQ(upload(100, 100, account), 0U);
+    wait(name++);
+  }
+  charges_.erase(std::prev(charges_.end(), 2));
+
+  charges_.pop_front();
+
+  EXPECT_EQ(granted(), "ac");
+}
+
+TEST_F(RequestShares, TheRequestsOfClosedConnectionsStopOnlyProducers) {
+  for (int i = 0; i < 9; ++i) {
+    const Account account = new_account();
+    upload(kMiB, kMiB, account);
+    memory_->abandon(*account);
+  }
+  EXPECT_EQ(upload(100, 100, new_account(), false), 100U);
+  EXPECT_EQ(upload(100, 100), 0U);
+  wait('a');
+  EXPECT_EQ(granted(), "");
+
+  charges_.pop_front();
+
+  EXPECT_EQ(granted(), "a");
+}
+
+TEST_F(RequestShares, GrowthIsChargedAtTheLimitAndWaitsOnlyForEarlierGrowth) {
+  fill();
+  grow('a', 20 * kMiB);
+  EXPECT_EQ(granted(), "a");
+  EXPECT_EQ(memory_->used(), 36 * kMiB + 100);
+  grow('b', kMiB);
+  EXPECT_EQ(granted(), "");
+
+  charges_.erase(std::prev(charges_.end(), 2));
+
+  EXPECT_EQ(granted(), "b");
+  charges_.clear();
+  EXPECT_EQ(memory_->used(), 0U);
+}
+
+TEST_F(RequestShares, TheGrowthOnAStalledDiskDoesNotCount) {
+  grow('a', 20 * kMiB);
+  grow('b', kMiB);
+  EXPECT_EQ(granted(), "a");
+
+  memory_->excuse(20 * kMiB);
+
+  EXPECT_EQ(granted(), "b");
 }
 
 TEST_F(RequestShares, TheMemoryOfAStalledDiskDoesNotCount) {

@@ -14,6 +14,7 @@
 #include "tests/tools/broker/sim_broker.h"
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/output.h"
+#include "tools/broker/requests/copied_records.h"
 #include "tools/broker/server/frame_reader.h"
 
 namespace oncelog::tools::broker {
@@ -55,6 +56,25 @@ TEST(FrameReader, FindsRequestsHoweverTheyAreCut) {
     EXPECT_TRUE(reader.is_empty());
   }
   EXPECT_EQ(memory->used(), 0U);
+}
+
+TEST(FrameReader, KeepsTheBytesOfALargeRequestThroughItsSteps) {
+  const auto memory = std::make_shared<RequestMemory>(std::size_t{1} << 30);
+  std::vector<std::byte> stream = framed(5'500'000, 'a');
+  for (std::size_t i = 4; i < stream.size(); i += 1'001)
+    stream[i] = static_cast<std::byte>(i % 251);
+  FrameReader reader(*memory, 8 << 20);
+  Frame frame;
+
+  for (std::span<const std::byte> rest = stream; reader.next(frame) == FrameReader::Next::kBytes;) {
+    const std::span<std::byte> room = reader.room();
+    const std::size_t count = std::min(room.size(), rest.size());
+    std::copy_n(rest.data(), count, room.data());
+    reader.received(count);
+    rest = rest.subspan(count);
+  }
+
+  EXPECT_TRUE(std::ranges::equal(frame.bytes(), std::span(stream).subspan(4)));
 }
 
 TEST(FrameReader, RefusesLengthsThatNoRequestHas) {
@@ -120,6 +140,44 @@ TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
   }
 
   EXPECT_EQ(got, "a" + std::string(kFileBytes, 'f') + "bc");
+}
+
+TEST(Output, SendsThousandsOfCopiesBetweenBytesAndFilesToASlowReader) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+  Stream writer{Descriptor(ends[0])};
+  const Descriptor reader(ends[1]);
+  const std::shared_ptr<File> file = file_of(3);
+  Wire wire(WireFormat{});
+  std::string expected;
+  const auto copies = std::make_shared<ResponseCopies>();
+  for (std::size_t i = 0; i < 3'000; ++i) {
+    const bool is_file = i % 1'400 == 7;
+    const std::string bytes = is_file ? "fff" : std::to_string(i) + std::string(i % 500, 'c');
+    RecordSet records{.owner = copies};
+    if (is_file) {
+      records.files = {{file, 0, 3}};
+    } else {
+      copies->append(std::as_bytes(std::span(bytes)), records.pieces);
+    }
+    wire.records(records);
+    expected += {0, 0, static_cast<char>(bytes.size() >> 8), static_cast<char>(bytes.size())};
+    expected += bytes;
+  }
+  Output output;
+  output.add(std::move(wire).take());
+  output.add({from_hex("63"), {}});
+
+  std::string got;
+  std::array<char, 100'000> chunk{};
+  while (!output.is_empty()) {
+    ASSERT_TRUE(output.send_to(writer).ok());
+    for (ssize_t n = 0; (n = ::recv(reader.get(), chunk.data(), chunk.size(), 0)) > 0;)
+      got.append(chunk.data(), static_cast<std::size_t>(n));
+  }
+
+  EXPECT_TRUE(got == expected + "c");
+  EXPECT_EQ(copies.use_count(), 1);
 }
 
 TEST(Output, CopiesFilesIfSendfileFails) {

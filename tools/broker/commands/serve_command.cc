@@ -28,12 +28,12 @@
 #include "tools/broker/net/line_writer.h"
 #include "tools/broker/net/network_threads.h"
 #include "tools/broker/net/progress_watch.h"
-#include "tools/broker/requests/copied_records.h"
 #include "tools/broker/server/server.h"
 #include "tools/broker/settings/directory_settings.h"
 #include "tools/broker/settings/replica_config.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/status/status_page.h"
+#include "tools/common/allocator.h"
 #include "tools/common/commands.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/partition_writer.h"
@@ -304,7 +304,8 @@ Status serve(const ServeArguments& arguments) {
                      GivenSettings::load(arguments.config_file, arguments.overrides));
   ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments, settings));
   ONCELOG_TRY_ASSIGN(const std::int32_t files_max, raise_file_limit());
-  broker::keep_memory_between_responses();
+  // Or each large request, and each one with many partitions, would fault its pages in again.
+  keep_freed_memory(broker::RequestMemory::kOrdinaryBytesMax);
   ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options, settings));
   ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
   warn_of_weak_security(options, sockets);

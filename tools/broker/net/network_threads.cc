@@ -2,12 +2,15 @@
 #include "tools/broker/net/network_threads.h"
 
 #include <algorithm>
+#include <cmath>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include <pthread.h>
 #include <sched.h>
 
+#include "tools/common/process/control_group.h"
 #include "tools/common/process/thread.h"
 #include "tools/common/text.h"
 
@@ -22,11 +25,19 @@ Result<std::unique_ptr<NetworkThreads>> NetworkThreads::make(EventLoop& main, st
   return threads;
 }
 
-std::int32_t NetworkThreads::default_count() {
-  constexpr std::int32_t kCountMax = 32;
+std::int32_t NetworkThreads::allowed_cpus() {
   cpu_set_t allowed{};
-  if (::sched_getaffinity(0, sizeof(allowed), &allowed) != 0) return kCountMax;  // over 1,024 CPUs
-  return std::clamp(CPU_COUNT(&allowed) - 1, 1, kCountMax);  // one is left for the shard
+  if (::sched_getaffinity(0, sizeof(allowed), &allowed) != 0) return CPU_SETSIZE;  // there are more
+  return CPU_COUNT(&allowed);
+}
+
+std::int32_t NetworkThreads::default_count(std::int32_t cpus, const std::string& root) {
+  constexpr std::int32_t kCountMax = 32;
+  for (const std::string& group : group_directories(root, "cpu")) {
+    if (const std::optional<CpuQuota> quota = cpu_quota_of(group); quota && quota->cpus() < cpus)
+      cpus = static_cast<std::int32_t>(std::ceil(quota->cpus()));
+  }
+  return std::clamp(cpus - 1, 1, kCountMax);  // one is left for the shard
 }
 
 NetworkThreads::~NetworkThreads() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -15,8 +16,12 @@ class NetworkThreads {
  public:
   /// With a `count` of 1 there is no thread, because the main loop serves the connections.
   static Result<std::unique_ptr<NetworkThreads>> make(EventLoop& main, std::int32_t count);
-  /// Follows the number of CPUs that the process may use.
-  static std::int32_t default_count();
+  /// The number of CPUs in the process's affinity mask.
+  static std::int32_t allowed_cpus();
+  /// Follows `cpus`, or the lowest CPU quota of the process's control groups if that is less.
+  /// `root` precedes /proc and /sys.
+  static std::int32_t default_count(std::int32_t cpus = allowed_cpus(),
+                                    const std::string& root = "");
 
   explicit NetworkThreads(EventLoop& main) : main_(main) {}
   NetworkThreads(const NetworkThreads&) = delete;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <span>
 #include <utility>
 #include <vector>
@@ -33,7 +34,7 @@ Result<std::size_t> send_copy(Stream& stream, File& file, std::int64_t position,
 
 void Output::add(Encoded message) {
   constexpr std::size_t kJoinedBytesMax = 64 << 10;
-  if (messages_.empty() || !message.files.empty() || !message.charges.empty() ||
+  if (messages_.empty() || !message.files.empty() ||
       messages_.back().bytes.size() + message.bytes.size() > kJoinedBytesMax) {
     messages_.push_back(std::move(message));
     return;
@@ -45,27 +46,38 @@ void Output::add(Encoded message) {
 bool Output::has_message() {
   while (!messages_.empty()) {
     const Encoded& message = messages_.front();
-    if (sent_ < message.bytes.size() || file_ < message.files.size()) return true;
+    if (sent_.byte < message.bytes.size() || sent_.insert < message.files.size()) return true;
     messages_.pop_front();
-    sent_ = file_ = 0;
+    sent_ = {};
   }
   return false;
 }
 
-std::span<const std::byte> Output::next_bytes() const {
+std::span<std::byte> Output::bytes_at(const Place& place) {
+  Encoded& message = messages_.front();
+  const std::span<std::byte> rest = std::span(message.bytes).subspan(place.byte);
+  if (place.insert == message.files.size()) return rest;
+  const Encoded::Insert& insert = message.files[place.insert];
+  if (place.byte < insert.at) return rest.first(insert.at - place.byte);
+  return insert.copied.empty() ? insert.copied : insert.copied.subspan(place.in_insert);
+}
+
+void Output::advance(Place& place, std::size_t bytes) const {
   const Encoded& message = messages_.front();
-  const bool has_file = file_ < message.files.size();
-  const std::size_t until = has_file ? message.files[file_].at : message.bytes.size();
-  return std::span(message.bytes).subspan(sent_, until - sent_);
+  if (place.insert == message.files.size() || place.byte < message.files[place.insert].at) {
+    place.byte += bytes;
+    return;
+  }
+  place.in_insert += bytes;
+  if (place.in_insert == message.files[place.insert].size())
+    place = {place.byte, place.insert + 1, 0};
 }
 
 void Output::advance_range(std::size_t bytes) {
-  FileRange& range = messages_.front().files[file_].range;
-  file_sent_ += static_cast<std::int64_t>(bytes);
-  if (file_sent_ < range.bytes) return;
-  range.file = nullptr;
-  ++file_;
-  file_sent_ = 0;
+  const std::size_t insert = sent_.insert;
+  advance(sent_, bytes);
+  if (sent_.insert == insert) return;
+  messages_.front().files[insert].range.file = nullptr;
   copies_range_ = false;
 }
 
@@ -96,18 +108,18 @@ Result<std::size_t> Output::gather(std::span<std::byte> piece) {
   std::size_t size = 0;
   while (size < piece.size() && has_message()) {
     const std::span<std::byte> room = piece.subspan(size);
-    if (const std::span<const std::byte> bytes = next_bytes(); !bytes.empty()) {
+    if (const std::span<const std::byte> bytes = bytes_at(sent_); !bytes.empty()) {
       const std::size_t count = std::min(bytes.size(), room.size());
       std::copy_n(bytes.begin(), count, room.begin());
-      sent_ += count;
+      advance(sent_, count);
       size += count;
       continue;
     }
-    const FileRange& range = messages_.front().files[file_].range;
-    const auto left = static_cast<std::size_t>(range.bytes - file_sent_);
+    const FileRange range = unsent_range();
+    const auto left = static_cast<std::size_t>(range.bytes);
     ONCELOG_TRY_ASSIGN(
         const std::size_t count,
-        range.file->read_at(range.position + file_sent_, room.first(std::min(left, room.size()))));
+        range.file->read_at(range.position, room.first(std::min(left, room.size()))));
     if (count == 0) return unexpected_end(*range.file);
     advance_range(count);
     size += count;
@@ -115,24 +127,48 @@ Result<std::size_t> Output::gather(std::span<std::byte> piece) {
   return size;
 }
 
+FileRange Output::unsent_range() const {
+  FileRange range = messages_.front().files[sent_.insert].range;
+  range.position += static_cast<std::int64_t>(sent_.in_insert);
+  range.bytes -= static_cast<std::int64_t>(sent_.in_insert);
+  return range;
+}
+
 Result<std::size_t> Output::send_some(Stream& stream) {
-  const Encoded& message = messages_.front();
-  if (const std::span<const std::byte> bytes = next_bytes(); !bytes.empty()) {
-    // What follows goes into the same packets.
-    const bool has_more = file_ < message.files.size() || messages_.size() > 1;
-    ONCELOG_TRY_ASSIGN(const std::size_t sent, stream.write(bytes, has_more));
-    sent_ += sent;
-    return sent;
-  }
-  ONCELOG_TRY_ASSIGN(const std::size_t sent, send_range(stream, message.files[file_].range));
+  if (!bytes_at(sent_).empty()) return send_memory(stream);
+  ONCELOG_TRY_ASSIGN(const std::size_t sent, send_range(stream, unsent_range()));
   advance_range(sent);
   return sent;
 }
 
+/// Sends the bytes and copies up to the next file range in one system call.
+Result<std::size_t> Output::send_memory(Stream& stream) {
+  thread_local std::vector<iovec> pieces;
+  pieces.clear();
+  Place end = sent_;
+  for (auto bytes = bytes_at(end); !bytes.empty() && pieces.size() < IOV_MAX;
+       bytes = bytes_at(end)) {
+    pieces.push_back({bytes.data(), bytes.size()});
+    advance(end, bytes.size());
+  }
+  // What follows goes into the same packets.
+  const bool has_more =
+      end.insert < messages_.front().files.size() || !bytes_at(end).empty() || messages_.size() > 1;
+  ONCELOG_TRY_ASSIGN(const std::size_t sent, pieces.size() == 1
+                                                 ? stream.write(bytes_at(sent_), has_more)
+                                                 : stream.write_pieces(pieces, has_more));
+  for (std::size_t left = sent; left > 0;) {
+    const std::size_t count = std::min(left, bytes_at(sent_).size());
+    advance(sent_, count);
+    left -= count;
+  }
+  return sent;
+}
+
 Result<std::size_t> Output::send_range(Stream& stream, const FileRange& range) {
-  const auto bytes = std::min(static_cast<std::size_t>(range.bytes - file_sent_), kCallBytesMax);
+  const auto bytes = std::min(static_cast<std::size_t>(range.bytes), kCallBytesMax);
   while (!copies_range_) {
-    off_t position = range.position + file_sent_;
+    off_t position = range.position;
     const ssize_t sent =
         ::sendfile(stream.descriptor(), range.file->native_handle(), &position, bytes);
     if (sent > 0) return static_cast<std::size_t>(sent);
@@ -144,7 +180,7 @@ Result<std::size_t> Output::send_range(Stream& stream, const FileRange& range) {
     if (error == EINVAL || error == ENOSYS || error == EOPNOTSUPP || error == EPERM)
       sendfile_error_ = system_error("sendfile failed").at(range.file->path());
   }
-  return send_copy(stream, *range.file, range.position + file_sent_, bytes);
+  return send_copy(stream, *range.file, range.position, bytes);
 }
 
 }  // namespace oncelog::tools::broker

@@ -31,26 +31,36 @@ class Output {
   const std::optional<Error>& sendfile_error() const { return sendfile_error_; }
 
  private:
+  /// A position in a message.
+  struct Place {
+    std::size_t byte = 0;
+    std::size_t insert = 0;
+    std::size_t in_insert = 0;
+  };
+
   /// What the socket took; 0: nothing now.
   Result<std::size_t> send_some(Stream& stream);
+  Result<std::size_t> send_memory(Stream& stream);
   Result<std::size_t> send_range(Stream& stream, const FileRange& range);
   Result<bool> send_pieces(Stream& stream, std::size_t bytes_max);
   /// Moves the next bytes of the messages to `piece`, and returns their number.
   Result<std::size_t> gather(std::span<std::byte> piece);
   /// Drops the messages that are sent, and returns whether another one follows.
   bool has_message();
-  /// The unsent bytes of the first message, up to its next range.
-  std::span<const std::byte> next_bytes() const;
+  /// The bytes in memory that follow `place` in the first message. Empty at a file range or the
+  /// end.
+  std::span<std::byte> bytes_at(const Place& place);
+  /// Moves `place` by `bytes`, at most to the end of the insert or of the bytes before the next
+  /// one.
+  void advance(Place& place, std::size_t bytes) const;
+  FileRange unsent_range() const;
   void advance_range(std::size_t bytes);
 
   std::deque<Encoded> messages_;
   std::optional<Error> sendfile_error_;
-  bool is_flushed_ = true;  // the stream holds nothing back
-  // How far the first one has gone.
-  std::size_t sent_ = 0;        // of its bytes
-  std::size_t file_ = 0;        // of its ranges
-  std::int64_t file_sent_ = 0;  // of that range
-  bool copies_range_ = false;   // sendfile failed for that range
+  bool is_flushed_ = true;     // the stream holds nothing back
+  Place sent_;                 // of the first message
+  bool copies_range_ = false;  // sendfile failed for the range there
 };
 
 }  // namespace oncelog::tools::broker

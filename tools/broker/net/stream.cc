@@ -7,6 +7,20 @@
 #include <cerrno>
 
 namespace oncelog::tools::broker {
+namespace {
+
+/// `call` makes the system call with the given flags.
+template <class Call>
+Result<std::size_t> sent_by(const Call& call, bool has_more) {
+  while (true) {
+    const ssize_t sent = call(MSG_NOSIGNAL | (has_more ? MSG_MORE : 0));
+    if (sent >= 0) return static_cast<std::size_t>(sent);
+    if (errno == EAGAIN) return std::size_t{0};
+    if (errno != EINTR) return system_error("cannot send");
+  }
+}
+
+}  // namespace
 
 void Stream::notify(std::uint32_t epoll_events) {
   if ((epoll_events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) has_hung_up_ = true;
@@ -32,13 +46,15 @@ bool Stream::is_exhausted() {
 }
 
 Result<std::size_t> Stream::write(std::span<const std::byte> bytes, bool has_more) {
-  const int flags = MSG_NOSIGNAL | (has_more ? MSG_MORE : 0);
-  while (true) {
-    const ssize_t sent = ::send(socket_.get(), bytes.data(), bytes.size(), flags);
-    if (sent >= 0) return static_cast<std::size_t>(sent);
-    if (errno == EAGAIN) return std::size_t{0};
-    if (errno != EINTR) return system_error("cannot send");
-  }
+  return sent_by([&](int flags) { return ::send(descriptor(), bytes.data(), bytes.size(), flags); },
+                 has_more);
+}
+
+Result<std::size_t> Stream::write_pieces(std::span<iovec> pieces, bool has_more) const {
+  msghdr message{};
+  message.msg_iov = pieces.data();
+  message.msg_iovlen = pieces.size();
+  return sent_by([&](int flags) { return ::sendmsg(descriptor(), &message, flags); }, has_more);
 }
 
 }  // namespace oncelog::tools::broker

@@ -1,6 +1,8 @@
 // A connected, non-blocking socket. tls/tls_stream.h adds encryption.
 #pragma once
 
+#include <sys/uio.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -60,6 +62,8 @@ class Stream {
   /// Returns the number of bytes taken, which is 0 if the socket is full. `has_more` says that
   /// another write follows at once.
   virtual Result<std::size_t> write(std::span<const std::byte> bytes, bool has_more);
+  /// The same for up to IOV_MAX pieces. REQUIRES: !is_encrypted().
+  Result<std::size_t> write_pieces(std::span<iovec> pieces, bool has_more) const;
   /// Returns whether the socket has all the bytes that `write` took.
   virtual Result<bool> flush() { return true; }
 

@@ -21,13 +21,16 @@ std::size_t bytes_of(const std::vector<FileRange>& files) {
 }  // namespace
 
 std::size_t RecordSet::size() const {
-  return bytes.size() + copied.size() + bytes_of(files);
+  std::size_t sum = bytes.size() + copied.size() + bytes_of(files);
+  for (const std::span<const std::byte> piece : pieces)
+    sum += piece.size();
+  return sum;
 }
 
 std::size_t Encoded::size() const {
   std::size_t sum = bytes.size();
   for (const Insert& insert : files)
-    sum += static_cast<std::size_t>(insert.range.bytes);
+    sum += insert.size();
   return sum;
 }
 
@@ -180,7 +183,10 @@ void Wire::records(RecordSet& value) {
   }
   append(value.bytes);
   append(value.copied);
-  if (value.charge) out_.charges.push_back(value.charge);
+  for (const std::span<std::byte> piece : value.pieces)
+    out_.files.push_back({out_.bytes.size(), {}, piece});
+  if (value.owner && (out_.owners.empty() || out_.owners.back() != value.owner))
+    out_.owners.push_back(value.owner);
   for (const FileRange& range : value.files)
     out_.files.push_back({out_.bytes.size(), range});
 }

@@ -35,26 +35,31 @@ namespace oncelog::tools::broker {
 using TopicId = std::array<std::uint8_t, 16>;
 
 /// The record batches of one partition. Read: a part of the message's bytes, which it borrows.
-/// Written: those bytes, bytes of its own, or ranges of files that the kernel sends by itself.
+/// Written: those bytes, bytes of its own, pieces of shared memory, or ranges of files that the
+/// kernel sends by itself.
 struct RecordSet {
   std::span<std::byte> bytes = {};
   std::vector<FileRange> files = {};
   std::vector<std::byte> copied = {};
-  std::shared_ptr<void> charge = nullptr;  ///< for `copied`; held until the message is sent
+  std::vector<std::span<std::byte>> pieces = {};  ///< sent from where they are; none is empty
+  std::shared_ptr<void> owner = nullptr;          ///< of `pieces`; held until the message is sent
 
   std::size_t size() const;
 };
 
-/// A message on its way out: bytes, and ranges of files that stand between them.
+/// A message on its way out: bytes, and the records that are sent between them.
 struct Encoded {
   struct Insert {
     std::size_t at = 0;  ///< before this byte of `bytes`
     FileRange range;
+    std::span<std::byte> copied = {};  ///< instead of `range`, unless it is empty
+
+    std::size_t size() const { return copied.size() + static_cast<std::size_t>(range.bytes); }
   };
   std::vector<std::byte> bytes;
-  std::vector<Insert> files;                        ///< by `at`
-  std::vector<std::shared_ptr<void>> charges = {};  ///< of its record sets
-  KafkaError first_error = KafkaError::kNone;       ///< among its error codes
+  std::vector<Insert> files;                       ///< by `at`
+  std::vector<std::shared_ptr<void>> owners = {};  ///< of the copies
+  KafkaError first_error = KafkaError::kNone;      ///< among its error codes
 
   std::size_t size() const;
 };

@@ -1,11 +1,16 @@
-// Counts the record bytes that unsent Fetch responses have copied from the logs' memory, from the
-// ends of segment files, or from downloaded blocks.
+// Holds and counts the record bytes that unsent Fetch responses have copied from the logs' memory,
+// from the ends of segment files, or from downloaded blocks.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
+#include <utility>
+#include <vector>
 
 namespace oncelog::tools::broker {
 
@@ -37,7 +42,26 @@ class CopiedRecords {
       std::make_shared<std::atomic<std::int64_t>>(0);
 };
 
-/// Call it once in a process, before it serves fetches.
-void keep_memory_between_responses();
+/// The copies of one response, in blocks that all threads reuse. THREADS  one at a time.
+class ResponseCopies {
+ public:
+  using Block = std::array<std::byte, CopiedRecords::kResponseBytesMin>;
+
+  ResponseCopies() = default;
+  ResponseCopies(const ResponseCopies&) = delete;
+  ResponseCopies& operator=(const ResponseCopies&) = delete;
+  ~ResponseCopies();
+
+  /// Copies `bytes`, and extends `pieces` by the copy, which lasts as long as this.
+  /// REQUIRES: `pieces` is empty, or is that of the previous call.
+  void append(std::span<const std::byte> bytes, std::vector<std::span<std::byte>>& pieces);
+  /// Keeps a result of `CopiedRecords::charge` as long as the copies.
+  void keep(std::shared_ptr<void> charge) { charges_.push_back(std::move(charge)); }
+
+ private:
+  std::vector<std::unique_ptr<Block>> blocks_;
+  std::span<std::byte> room_;  // the rest of the last block
+  std::vector<std::shared_ptr<void>> charges_;
+};
 
 }  // namespace oncelog::tools::broker

@@ -6,10 +6,11 @@
 #include <memory>
 #include <string>
 
+#include "tools/broker/requests/request_memory.h"
+
 namespace oncelog::tools::broker {
 
 class FetchSession;
-class Loop;
 class RefusedBatches;
 
 /// The principal of a client that its listener does not authenticate.
@@ -46,6 +47,7 @@ struct RequestContext {
   Loop* loop = nullptr;  ///< runs the handler: that of the connection for Produce and Fetch
   std::shared_ptr<FetchSession>* fetch_session = nullptr;  ///< of the connection; only on its loop
   RefusedBatches* refused_batches = nullptr;               ///< likewise
+  RequestMemory::Charge* charge = nullptr;  ///< owned by `memory`; null if that is not counted
 };
 
 /// Sends the response. Call it once, on the loop. The connection may be closed by then.

@@ -22,6 +22,8 @@ namespace {
 /// limit.
 constexpr int kStepsMax = 32;
 constexpr std::size_t kTurnBytesMax = 256 << 10;
+/// A request up to this size holds too little memory to be worth a disconnection.
+constexpr std::size_t kHarmlessBytesMax = 4096;
 constexpr std::int64_t kShrinkAfterMs = 1'000;
 /// After the responses to a producer's pipelined requests, the connection can wait for all of its
 /// next requests, so that they share a commit. After this long, it reads those that have arrived.
@@ -136,6 +138,7 @@ bool Connection::step() {
   check_authenticated();
   const bool wanted = stream_ && output_.is_empty() && session_->is_ready();
   if (!wanted || finishing_ || waits_for_memory_ || session_->has_input_ended()) return false;
+  if (reader_.held() == 0) begun_ms_ = loop_.now_ms();
   Frame frame;
   switch (reader_.next(frame)) {
     case FrameReader::Next::kFrame:
@@ -149,6 +152,9 @@ bool Connection::step() {
       return false;
     case FrameReader::Next::kBad:
       refuse_length();
+      return false;
+    case FrameReader::Next::kOutOfMemory:
+      close(text("out of memory for a request of {} bytes", reader_.held()));
       return false;
   }
   return false;
@@ -207,7 +213,6 @@ bool Connection::receive() {
     return false;
   }
   if (*count == 0) return true;
-  if (reader_.held() == 0) begun_ms_ = loop_.now_ms();
   reader_.received(*count);
   turn_bytes_ += *count;
   active_ms_ = loop_.now_ms();
@@ -247,12 +252,11 @@ void Connection::flush() {
 
 /// Whether a slowly arriving request holds memory that other connections wait for.
 bool Connection::is_in_the_way() const {
-  if (reader_.held() <= RequestMemory::kSmallBytes || !memory_.is_short(reader_.held()))
-    return false;
+  if (reader_.held() <= kHarmlessBytesMax || !memory_.is_short(reader_.held())) return false;
   const std::int64_t now_ms = loop_.now_ms();
   const auto allowed_ms =
       static_cast<std::int64_t>(reader_.received_bytes()) / limits_.hurry_bytes_per_ms;
-  return now_ms - active_ms_ > limits_.hurry_ms ||
+  return now_ms - std::max(active_ms_, begun_ms_) > limits_.hurry_ms ||
          now_ms - begun_ms_ > limits_.hurry_ms + allowed_ms;
 }
 
@@ -294,6 +298,7 @@ void Connection::close(const std::string& why) {
   if (flush_posted_) (void)output_.send_to(*stream_);  // best effort
   loop_.forget(stream_->descriptor());
   stream_ = nullptr;
+  reader_.abandon();
   deadline_.cancel();
   window_deadline_.cancel();
   if (session_) session_->end();

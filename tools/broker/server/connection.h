@@ -62,6 +62,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   bool is_idle() const { return !session_ || (session_->is_idle() && output_.is_empty()); }
 
   void send(Encoded response) override;
+  void send_with_copies(Encoded response) override { send(std::move(response)); }
   void ready() override { run(); }
   void close(const std::string& why) override;
 
@@ -96,7 +97,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   ProducerWindow window_;
   ScopedTimer window_deadline_;
   std::int64_t active_ms_;      // of the last transfer
-  std::int64_t begun_ms_ = 0;   // of the first byte of the incomplete request
+  std::int64_t begun_ms_ = 0;   // when the reader began the incomplete request
   std::size_t turn_bytes_ = 0;  // received in this `run`
   bool is_authenticated_ = false;
   bool running_ = false;  // in `run`

@@ -2,9 +2,11 @@
 #include "tools/broker/server/frame_reader.h"
 
 #include <algorithm>
+#include <bit>
 #include <new>
 #include <utility>
 
+#include "tools/broker/protocol/messages/produce.h"
 #include "tools/broker/requests/frame.h"
 
 namespace oncelog::tools::broker {
@@ -14,28 +16,28 @@ constexpr std::size_t kInputBytes = 16 << 10;
 constexpr std::size_t kRestrictedInputBytes = 512;
 /// The smallest header: api, version, correlation, no client id.
 constexpr std::size_t kSizeMin = 10;
+constexpr std::size_t kApiKeyBytes = 2;
 
-std::size_t length_of(std::span<const std::byte> bytes) {
-  std::size_t length = 0;
-  for (const std::byte byte : bytes.first(kLengthBytes))
-    length = length << 8 | std::to_integer<std::size_t>(byte);
-  return length;
+std::size_t big_endian_of(std::span<const std::byte> bytes) {
+  std::size_t number = 0;
+  for (const std::byte byte : bytes)
+    number = number << 8 | std::to_integer<std::size_t>(byte);
+  return number;
 }
 
-/// The kernel backs the pages of a large allocation only when they are written.
-struct ChargedBytes {
+}  // namespace
+
+struct FrameReader::Storage {
   std::optional<RequestMemory::Charge> charge;
   std::unique_ptr<std::byte[]> bytes;  // NOLINT(modernize-avoid-c-arrays): a vector would zero them
 };
-
-}  // namespace
 
 std::size_t FrameReader::input_bytes() const {
   return restricted_size_max_ ? kRestrictedInputBytes : kInputBytes;
 }
 
 std::size_t FrameReader::claimed_size() const {
-  return length_of(std::span(input_).subspan(begin_));
+  return big_endian_of(std::span(input_).subspan(begin_, kLengthBytes));
 }
 
 void FrameReader::shrink() {
@@ -44,47 +46,64 @@ void FrameReader::shrink() {
   begin_ = end_ = 0;
 }
 
-bool FrameReader::begin_frame(std::size_t size) {
-  const auto owner = std::make_shared<ChargedBytes>();
-  // Not a new-expression, whose size check GCC 16 reports as duplicated branches.
-  owner->bytes.reset(static_cast<std::byte*>(::operator new[](size, std::nothrow)));
-  if (!owner->bytes) return false;
-  charge_ = restricted_size_max_ ? nullptr : &owner->charge.emplace(memory_, account_, size);
+void FrameReader::begin_frame(std::size_t size) {
+  begin_ += kLengthBytes;
+  storage_ = std::make_shared<Storage>();
+  frame_.size = size;
+  filled_ = allocated_ = 0;
   allowed_ = restricted_size_max_ ? size : 0;
-  frame_ = {{owner, owner->bytes.get()}, size};
+  if (restricted_size_max_) return;
+  const std::size_t api = big_endian_of(std::span(input_).subspan(begin_, kApiKeyBytes));
+  frame_.charge =
+      &storage_->charge.emplace(memory_, account_, size, std::cmp_equal(api, kProduceKey));
+}
+
+/// Allocates only the granted bytes, because the allocator reuses pages that are already resident.
+/// The steps of an ordinary request end at powers of two. Rounding those of a large one up keeps
+/// the copying linear.
+bool FrameReader::allocate() {
+  const std::size_t size = std::min(frame_.size, std::bit_ceil(allowed_));
+  // Not a new-expression, whose size check GCC 16 reports as duplicated branches.
+  auto* const bytes = static_cast<std::byte*>(::operator new[](size, std::nothrow));
+  if (bytes == nullptr) return false;
+  std::copy_n(storage_->bytes.get(), filled_, bytes);
+  storage_->bytes.reset(bytes);
+  frame_.memory = {storage_, bytes};
+  allocated_ = size;
   return true;
 }
 
 FrameReader::Next FrameReader::next(Frame& frame) {
-  if (!frame_.memory) {
+  if (!storage_) {
     if (waiting() < kLengthBytes) return Next::kBytes;
     const std::size_t size = claimed_size();
     // A raw SASL token has no header.
     if (size < (restricted_size_max_ ? 1 : kSizeMin) || size > size_max()) return Next::kBad;
-    if (!begin_frame(size)) return Next::kBad;
-    begin_ += kLengthBytes;
-    filled_ = 0;
+    if (!restricted_size_max_ && waiting() < kLengthBytes + kApiKeyBytes) return Next::kBytes;
+    begin_frame(size);
   }
   while (filled_ < frame_.size) {
-    if (filled_ == allowed_) allowed_ = charge_->extend(filled_);
+    if (filled_ == allowed_) allowed_ = frame_.charge->extend(filled_);
     if (filled_ == allowed_) return Next::kMemory;
+    if (allowed_ > allocated_ && !allocate()) return Next::kOutOfMemory;
     if (waiting() == 0) return Next::kBytes;
     const std::size_t moved = std::min(waiting(), allowed_ - filled_);
-    std::ranges::copy(std::span(input_).subspan(begin_, moved),
-                      frame_.bytes().subspan(filled_).begin());
+    std::ranges::copy(std::span(input_).subspan(begin_, moved), frame_.memory.get() + filled_);
     begin_ += moved;
     filled_ += moved;
   }
+  storage_ = nullptr;
   frame = std::exchange(frame_, {});
   return Next::kFrame;
 }
 
 std::span<std::byte> FrameReader::room() {
-  if (is_in_place()) return frame_.bytes().first(allowed_).subspan(filled_);
+  if (is_in_place()) return std::span(frame_.memory.get(), allowed_).subspan(filled_);
   if (begin_ > 0) {
     std::ranges::copy(std::span(input_).first(end_).subspan(begin_), input_.begin());
     end_ -= std::exchange(begin_, 0);
   }
+  input_.reserve(end_ + input_bytes());  // `resize` alone would double the capacity
   input_.resize(end_ + input_bytes());
   return std::span(input_).subspan(end_);
 }

@@ -5,11 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "tools/broker/server/request_memory.h"
+#include "tools/broker/requests/request_memory.h"
 
 namespace oncelog::tools::broker {
 
@@ -17,10 +18,11 @@ namespace oncelog::tools::broker {
 class FrameReader {
  public:
   enum class Next : std::uint8_t {
-    kFrame,   ///< a request is complete
-    kBytes,   ///< more bytes are needed
-    kMemory,  ///< the request must wait for memory
-    kBad,     ///< the length is not that of a request
+    kFrame,        ///< a request is complete
+    kBytes,        ///< more bytes are needed
+    kMemory,       ///< the request must wait for memory
+    kBad,          ///< the length is not that of a request
+    kOutOfMemory,  ///< the allocation of granted memory failed
   };
 
   /// `memory` outlives this.
@@ -34,7 +36,11 @@ class FrameReader {
 
   Next next(Frame& frame);
   /// Posts `granted` when `next` can continue. REQUIRES: it has returned kMemory.
-  void wait_for_memory(Loop& loop, Loop::Task granted) { charge_->wait(loop, std::move(granted)); }
+  void wait_for_memory(Loop& loop, Loop::Task granted) {
+    frame_.charge->wait(loop, std::move(granted));
+  }
+  /// Call it once, when the connection has closed.
+  void abandon() { memory_.abandon(*account_); }
   /// The length that the next request claims. REQUIRES: `next` has returned kBad.
   std::size_t claimed_size() const;
   /// Frees the read buffer if it is empty.
@@ -44,15 +50,18 @@ class FrameReader {
   /// How many were put there.
   void received(std::size_t bytes);
   /// Whether no part of another request has been received.
-  bool is_empty() const { return waiting() == 0 && !frame_.memory; }
+  bool is_empty() const { return waiting() == 0 && !storage_; }
   /// The length of the incomplete request, and the bytes of it that have been received.
   std::size_t held() const { return frame_.size; }
   std::size_t received_bytes() const { return filled_; }
 
  private:
+  struct Storage;
+
   std::size_t waiting() const { return end_ - begin_; }
   std::size_t input_bytes() const;
-  bool begin_frame(std::size_t size);
+  void begin_frame(std::size_t size);
+  bool allocate();
   bool is_in_place() const { return frame_.memory && allowed_ - filled_ >= input_bytes(); }
 
   RequestMemory& memory_;
@@ -61,11 +70,13 @@ class FrameReader {
   std::vector<std::byte> input_;  // [begin_, end_) is received, but not consumed
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
-  Frame frame_;  // under way when it has memory
+  std::shared_ptr<Storage> storage_;  // of the incomplete request
+  Frame frame_;                       // has only `allocated_` bytes of memory until it is complete
   std::size_t filled_ = 0;
-  std::size_t allowed_ = 0;                  // of the frame's bytes
-  RequestMemory::Charge* charge_ = nullptr;  // owned by the frame; null if it is restricted
-  const RequestMemory::Account account_ = std::make_shared<std::size_t>(0);
+  std::size_t allowed_ = 0;  // of the frame's bytes
+  std::size_t allocated_ = 0;
+  const std::shared_ptr<RequestMemory::Account> account_ =
+      std::make_shared<RequestMemory::Account>();
 };
 
 }  // namespace oncelog::tools::broker

@@ -43,6 +43,20 @@ struct Invocation {
 
 }  // namespace
 
+void Transport::send_with_copies(Encoded response) {
+  Encoded flat;
+  auto next = response.bytes.begin();
+  for (const Encoded::Insert& insert : response.files) {
+    const auto until = response.bytes.begin() + static_cast<std::ptrdiff_t>(insert.at);
+    flat.bytes.insert(flat.bytes.end(), std::exchange(next, until), until);
+    flat.bytes.insert(flat.bytes.end(), insert.copied.begin(), insert.copied.end());
+    if (insert.copied.empty()) flat.files.push_back({flat.bytes.size(), insert.range});
+  }
+  flat.bytes.insert(flat.bytes.end(), next, response.bytes.end());
+  flat.first_error = response.first_error;
+  send(std::move(flat));
+}
+
 Session::Session(Broker& broker, Loop& loop, Transport& transport, std::string client_host,
                  std::string listener, std::string principal)
     : broker_(broker),
@@ -103,15 +117,16 @@ void Session::dispatch(const Api& api, const RequestHeader& header, const Frame&
   broker_.request_metrics().of(api.key).request_bytes += std::ssize(frame.bytes());
   // Batches stay in the request's memory until they are written. Other fields are copied.
   const std::shared_ptr<void> memory = api.key == kProduceKey ? frame.memory : nullptr;
-  Invocation call{
-      &api,
-      frame,
-      std::move(in),
-      begin_response(api, header),
-      {header.version, header.client_id.value_or(""), client_host_, memory, shared_from_this(),
-       number, listener_, principal_, &loop_, &fetch_session_, &refused_batches_},
-      guard(weak_from_this(),
-            [this, number](Encoded response) { respond(number, std::move(response)); })};
+  Invocation call{&api,
+                  frame,
+                  std::move(in),
+                  begin_response(api, header),
+                  {header.version, header.client_id.value_or(""), client_host_, memory,
+                   shared_from_this(), number, listener_, principal_, &loop_, &fetch_session_,
+                   &refused_batches_, memory ? frame.charge : nullptr},
+                  guard(weak_from_this(), [this, number](Encoded response) {
+                    respond(number, std::move(response));
+                  })};
   Loop& main = broker_.loop();
   if (&main == &loop_ || api.key == kProduceKey || api.key == kFetchKey) return call.run(broker_);
   const auto caller = std::make_shared<RemoteCaller>(loop_, weak_from_this());
@@ -185,7 +200,8 @@ void Session::send_responses() {
     Encoded ready = std::move(requests_.front().response);
     requests_.pop_front();
     ++first_;
-    if (transport_ != nullptr && !ready.bytes.empty()) transport_->send(std::move(ready));
+    if (transport_ != nullptr && !ready.bytes.empty())
+      transport_->send_with_copies(std::move(ready));
   }
 }
 

@@ -13,8 +13,8 @@
 #include "tools/broker/protocol/wire.h"
 #include "tools/broker/requests/refused_batches.h"
 #include "tools/broker/requests/request.h"
+#include "tools/broker/requests/request_memory.h"
 #include "tools/broker/server/apis.h"
-#include "tools/broker/server/request_memory.h"
 
 namespace oncelog::tools::broker {
 
@@ -31,6 +31,8 @@ class Transport {
 
   /// `response` is a whole frame.
   virtual void send(Encoded response) = 0;
+  /// Moves the copied records into the bytes of `response`, and calls `send`.
+  virtual void send_with_copies(Encoded response);
   /// The session takes its next request: `is_ready` has become true.
   virtual void ready() = 0;
   virtual void close(const std::string& why) = 0;

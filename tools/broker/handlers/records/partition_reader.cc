@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "tools/broker/replication/leadership.h"
+#include "tools/broker/requests/shared_pool.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -20,9 +21,9 @@ constexpr std::size_t kSealedFilesMax = 128;
 constexpr std::int64_t kCopiedFileBytesMax = 64 << 10;
 
 /// A new buffer would be allocated and zeroed for every request.
-FetchBuffer& thread_buffer() {
-  thread_local FetchBuffer buffer;
-  return buffer;
+SharedPool<FetchBuffer>& fetch_buffer_pool() {
+  static SharedPool<FetchBuffer> pool(CopiedRecords::kBudgetBytes);
+  return pool;
 }
 
 /// A copy cannot hold legacy batches, which clients and followers must get as they are stored.
@@ -38,6 +39,17 @@ bool is_bucket_failure(const Error& error) {
 }
 
 }  // namespace
+
+PartitionReader::~PartitionReader() {
+  if (!warm_buffer_) return;
+  const auto bytes = static_cast<std::size_t>(warm_buffer_->memory_bytes());
+  fetch_buffer_pool().give_back(std::move(warm_buffer_), sizeof(FetchBuffer) + bytes);
+}
+
+FetchBuffer& PartitionReader::warm_buffer() {
+  if (!warm_buffer_) warm_buffer_ = fetch_buffer_pool().take();
+  return *warm_buffer_;
+}
 
 bool PartitionReader::is_full() const {
   return sealed_files_ >= (held_.is_exhausted() ? 1 : kSealedFilesMax);
@@ -80,13 +92,14 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted, b
 void PartitionReader::take_records(const Log& log, const FetchPage& page, RecordSet& out) {
   bytes_ += page.bytes;
   if (!page.batches().empty()) {
-    out.copied.reserve(static_cast<std::size_t>(page.bytes));
+    if (!response_copies_) response_copies_ = std::make_shared<ResponseCopies>();
     for (const RecordBatchView& batch : page.batches())
-      out.copied.insert(out.copied.end(), batch.bytes().begin(), batch.bytes().end());
+      response_copies_->append(batch.bytes(), out.pieces);
+    out.owner = response_copies_;
     CopyAllowance& allowance = is_remote_ ? remote_ : *copies_;
-    out.charge = allowance.budget.charge(page.bytes);
+    response_copies_->keep(allowance.budget.charge(page.bytes));
     allowance.bytes_left = std::max<std::int64_t>(allowance.bytes_left - page.bytes, 0);
-    if (page.bytes > CopiedRecords::kResponseBytesMax) thread_buffer() = FetchBuffer();
+    if (page.bytes > CopiedRecords::kResponseBytesMax) warm_buffer_ = nullptr;
     return;
   }
   out.files.assign(page.file_ranges().begin(), page.file_ranges().end());
@@ -194,7 +207,7 @@ bool PartitionReader::read(const FetchSource& source, WantedPartition asked, Fet
     const FetchRequest request =
         is_remote_ ? remote_request_for(asked) : request_for(source, asked);
     std::optional<Result<FetchPage>> page;
-    if (!request.file_ranges_only) page = log.try_fetch(request, thread_buffer());
+    if (!request.file_ranges_only) page = log.try_fetch(request, warm_buffer());
     if (!page && is_remote_) {
       missing_offset_ = asked.offset;
       return true;

@@ -49,6 +49,9 @@ class PartitionReader {
         isolation_(isolation),
         bytes_min_(bytes_min),
         bytes_max_(bytes_max) {}
+  PartitionReader(const PartitionReader&) = delete;
+  PartitionReader& operator=(const PartitionReader&) = delete;
+  ~PartitionReader();
 
   /// Replaces `out`. Returns false if that needs the disk: it then calls `resume` when it is done.
   /// `resume` keeps this reader, `source` and `out` alive.
@@ -74,6 +77,7 @@ class PartitionReader {
     std::int64_t bytes_left = 0;
   };
 
+  FetchBuffer& warm_buffer();
   FetchRequest remote_request_for(const WantedPartition& asked) const;
   FetchRequest request_for(const FetchSource& source, const WantedPartition& asked);
   std::int64_t limit_for(const WantedPartition& asked) const;
@@ -103,6 +107,8 @@ class PartitionReader {
   bool failed_ = false;
   bool is_remote_ = false;  // the running read
   std::optional<Offset> missing_offset_;
+  std::shared_ptr<ResponseCopies> response_copies_;  // null until a batch is copied
+  std::unique_ptr<FetchBuffer> warm_buffer_;         // from a pool
   FetchBuffer cold_buffer_;
 };
 

@@ -21,6 +21,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tools/broker/handlers/records/batch_growth.h"
 #include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/records/record_errors.h"
 #include "tools/broker/handlers/records/services.h"
@@ -43,6 +44,9 @@ constexpr std::int16_t kProduceRecordErrorsFrom = 8;
 
 /// Per response. A small compressed batch can hold millions of invalid records.
 constexpr std::size_t kRecordErrorsMax = 10'000;
+
+/// About the memory that a request, and each of its batches, takes apart from its bytes.
+constexpr std::size_t kBookkeepingBytes = 1024;
 
 KafkaError produce_error(const Partition& partition, Error error, std::int16_t version) {
   error.code = produce_error_of(error.code, version);
@@ -87,12 +91,17 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     std::optional<Buffer> converted = {};          // of legacy messages
     bool is_appending = false;
     DiskBacklog::Disk* disk = nullptr;  // once it counts in that backlog
+
+    std::span<const std::byte> batch() const { return converted ? converted->bytes() : bytes; }
   };
 
   void admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome);
   KafkaError check_partition(const Partition& partition) const;
+  bool postpone_if_stalled(const Slot& slot);
   void verify_all();
   void convert_all();
+  void charge();
+  void await_growth();
   void submit();
   bool has_transactional_batch() const {
     return std::ranges::any_of(
@@ -131,7 +140,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   std::vector<std::pair<std::shared_ptr<Partition>, Outcome*>> misdirected_;
   std::size_t appending_ = 0;
   std::map<DiskBacklog::Disk*, std::size_t> appending_on_;
-  std::int64_t request_bytes_ = 0;
+  std::int64_t request_bytes_ = 0;  // its memory
+  std::size_t growth_bytes_ = 0;
   std::size_t unreplicated_ = 0;
   Loop::Timer deadline_ = 0;  // its task owns this while slots wait for the followers
 };
@@ -149,7 +159,36 @@ void ProduceCall::run() {
       admit(topic.topic, topic.partitions[j].records.bytes, response_.topics[i].partitions[j]);
   }
   if (slots_.empty()) return respond();
-  context_.version < kProduceBatchesFrom ? convert_all() : submit();
+  context_.version < kProduceBatchesFrom ? convert_all() : charge();
+}
+
+/// Charges the memory that the request takes beyond its own bytes.
+void ProduceCall::charge() {
+  if (context_.charge == nullptr) return submit();
+  std::size_t added = kBookkeepingBytes * (slots_.size() + 1);
+  std::vector<const Slot*> growing;
+  for (const Slot& slot : slots_) {
+    if (slot.converted) added += slot.converted->size();
+    if (may_grow(slot.batch(), *slot.partition->log)) growing.push_back(&slot);
+  }
+  context_.charge->add(added);
+  request_bytes_ += static_cast<std::int64_t>(added);
+  if (growing.empty()) return submit();
+  const auto measure = [this, slots = std::move(growing)] {
+    for (const Slot* const slot : slots)
+      growth_bytes_ += rebuilt_bytes(slot->batch(), *slot->partition->log);
+  };
+  loop_.block_on(kCodecPool, measure, [self = shared_from_this()] { self->await_growth(); });
+}
+
+/// A log validates faster than a disk writes, and a few KiB can become a MiB.
+void ProduceCall::await_growth() {
+  if (growth_bytes_ == 0) return submit();
+  request_bytes_ += static_cast<std::int64_t>(growth_bytes_);
+  context_.charge->grow(growth_bytes_, loop_, [this, self = shared_from_this()] {
+    std::erase_if(slots_, [this](const Slot& slot) { return postpone_if_stalled(slot); });
+    slots_.empty() ? await_followers() : submit();
+  });
 }
 
 void ProduceCall::submit() {
@@ -184,9 +223,7 @@ void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Ou
   if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone)
     return postpone(topic, slot, error, explain_refusal(error));
   slot.leader_epoch = append_epoch(*slot.partition);
-  if (broker_.backlog().of(slot.partition->log->directory()).stalled_bytes(loop_.now_ms()) > 0)
-    return postpone(topic, slot, KafkaError::kKafkaStorageError,
-                    "the partition's disk completes no writes");
+  if (postpone_if_stalled(slot)) return;
   if (slot.header && slot.header->codec_bits() == static_cast<int>(Codec::kZstd) &&
       context_.version < kProduceZstdFrom) {
     return refuse(KafkaError::kUnsupportedCompressionType,
@@ -201,6 +238,14 @@ KafkaError ProduceCall::check_partition(const Partition& partition) const {
   const KafkaError error = check_leader(&partition);
   if (error != KafkaError::kNone || request_.acks != -1 || !partition.replica) return error;
   return partition.replica->has_min_isr() ? KafkaError::kNone : KafkaError::kNotEnoughReplicas;
+}
+
+bool ProduceCall::postpone_if_stalled(const Slot& slot) {
+  if (broker_.backlog().of(slot.partition->log->directory()).stalled_bytes(loop_.now_ms()) == 0)
+    return false;
+  postpone(slot.partition->name.topic, slot, KafkaError::kKafkaStorageError,
+           "the partition's disk completes no writes");
+  return true;
 }
 
 void ProduceCall::verify_all() {
@@ -244,7 +289,7 @@ void ProduceCall::convert_all() {
       }
     }
   };
-  loop_.block_on(kCodecPool, convert, [self = shared_from_this()] { self->submit(); });
+  loop_.block_on(kCodecPool, convert, [self = shared_from_this()] { self->charge(); });
 }
 
 /// The log writes a batch straight from the request's memory.
@@ -400,6 +445,7 @@ void ProduceCall::on_appended() {
 void ProduceCall::await_followers() {
   // The fetches that this request now waits for draw on the same budget of request memory.
   context_.memory = nullptr;
+  context_.charge = nullptr;
   for (Slot& slot : slots_) {
     if (request_.acks != -1 || !slot.leader_epoch || slot.end == kNoOffset) continue;
     Replica& replica = *slot.partition->replica;
