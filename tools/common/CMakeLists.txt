@@ -15,6 +15,7 @@ add_library(oncelog_process STATIC
   interrupt.cc
   process/channel.cc
   process/child.cc
+  process/control_group.cc
   process/pass_descriptor.cc
   process/thread.cc)
 target_include_directories(oncelog_process PUBLIC ${PROJECT_SOURCE_DIR})
