@@ -108,6 +108,60 @@ TEST_F(ChangelogSize, ReturnsToItsBoundOnceTheLagIsRemoved) {
   EXPECT_LT(bytes(), 3'200'000);
 }
 
+TEST_F(ChangelogSize, BlamesNoOtherWriterForABackupThatEndsDuringThePass) {
+  const auto core = StoreCore::of(*backend_.store)->find({"state", 0}).open;
+  Admission backup;
+  int backups = 0;
+  // The backup begins during the roll, and ends when the pass saves its cleaner checkpoint.
+  machine_.on_operation([&](const SimOperation& operation) {
+    if (backups == 0 && operation.path.contains("state-0/") && operation.path.contains(".index")) {
+      backup = core->gate().hold(LogOperation::kBackup, {0, kUnlimited});
+      ++backups;
+    }
+    if (operation.path.contains("cleaner-offset-checkpoint")) backup.reset();
+  });
+  for (int i = 0; i < 12; ++i)
+    ASSERT_OK(write(0, 1, 500'000));
+  machine_.on_operation(nullptr);
+
+  ASSERT_EQ(backups, 1);
+  EXPECT_EQ(problems(), 0);
+  EXPECT_LT(bytes(), 3'200'000);
+}
+
+TEST_F(ChangelogSize, BlamesNoOtherWriterForAShortageOfDescriptors) {
+  ASSERT_OK(stop());
+  const auto faults = std::make_shared<FaultPlan>();
+  StoreOptions options = options_on(machine_);
+  options.io = std::make_shared<FaultIo>(options.io, faults);
+  backend_ = Backend::open(options).value();
+  ASSERT_OK(open_table());
+  ASSERT_OK(faults->add(
+      {.on = FaultPoint::kCreate, .file = "*/state-0/*.index*", .times = -1, .sys_errno = EMFILE}));
+  for (int i = 0; i < 20; ++i)
+    ASSERT_OK(write(0, 1, 500'000));
+  EXPECT_EQ(problems("cannot save indexes"), 1);
+  EXPECT_EQ(problems("another writer"), 0);
+  EXPECT_LE(segments(), 4U);
+
+  faults->clear();
+  for (int i = 0; i < 3; ++i) {
+    let_time_pass();
+    ASSERT_OK(write(0, 1, 500'000));
+  }
+  EXPECT_LT(bytes(), 3'200'000);
+}
+
+TEST_F(ChangelogSize, NamesTheOffsetOfAnotherWritersOpenTransaction) {
+  const auto other = open_producer("other");
+  ASSERT_OK(other->begin());
+  ASSERT_OK(other->send({"state", 0}, {.key = "k", .value = "v"}));
+  ASSERT_OK(other->flush());
+  for (int i = 0; i < 12; ++i)
+    ASSERT_OK(write(0, 1, 500'000));
+  EXPECT_EQ(problems("another writer's open transaction at offset 0"), 1);
+}
+
 TEST_F(ChangelogSize, ShrinksOnAFullDiskIfTheStateFitsInTheReserve) {
   start_on_small_disk();
   ASSERT_OK(write(0, 6, 500'000));

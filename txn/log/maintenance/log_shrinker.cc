@@ -91,14 +91,21 @@ void LogShrinker::on_other_pass_ended() {
   });
 }
 
+/// Whether a pass can now remove the `stuck_bytes_`.
+bool LogShrinker::has_obstacle_ended() const {
+  if (log_.metadata.options().min_compaction_lag_ms < stuck_lag_ms_) return true;
+  // A pass includes a segment only once these files are saved.
+  return is_obstacle_temporary_ && !log_.background.is_failing(BackgroundTask::kIndexes) &&
+         !log_.background.is_failing(BackgroundTask::kEpochs);
+}
+
 void LogShrinker::start_or_resume(bool may_start) {
   if (log_.lifecycle.has_ended()) return std::exchange(waiter_, nullptr)({});
   const LogOptions& options = log_.metadata.options();
   const std::int64_t bytes = bytes_below(kUnlimited);
   // A topic that keeps its tombstones is meant for other readers too, and keeps its schedule.
   const bool keeps_schedule = options.delete_retention_ms != 0;
-  const bool is_lag_lower = options.min_compaction_lag_ms < stuck_lag_ms_;
-  stuck_bytes_ = keeps_schedule || is_lag_lower ? 0 : std::min(stuck_bytes_, bytes);
+  stuck_bytes_ = keeps_schedule || has_obstacle_ended() ? 0 : std::min(stuck_bytes_, bytes);
   const bool is_at_limit = bytes > 3 * needed_bytes();
   if (keeps_schedule && is_at_limit) {
     warn_of_growth("delete.retention.ms=" + std::to_string(options.delete_retention_ms) +
@@ -154,7 +161,8 @@ Task<Status> LogShrinker::shrink(LiveState live) {
     const std::int64_t left = bytes_below(roll);
     if (pass->cleaned_to >= roll && needs_next_pass(live, ++complete_passes, left)) continue;
     stuck_bytes_ = 0;
-    if (is_far_above(left, std::max(kShrinkBytesMin, compacted_bytes(live)))) back_off(*pass, left);
+    if (is_far_above(left, std::max(kShrinkBytesMin, compacted_bytes(live))))
+      back_off(*pass, roll, left);
     co_return Status();
   }
 }
@@ -191,21 +199,28 @@ bool LogShrinker::needs_next_pass(const LiveState& live, int number, std::int64_
   return false;
 }
 
-/// Counts the bytes that the passes have left as state, so the next roll waits until they double.
-void LogShrinker::back_off(const CompactionResult& pass, std::int64_t left) {
-  if (log_.gate.has_pinning_backup()) return;  // it has begun meanwhile, and will end
+/// Counts the bytes that the passes have left as state, so the next roll waits until they double or
+/// the obstacle has ended.
+void LogShrinker::back_off(const CompactionResult& pass, Offset roll, std::int64_t left) {
   stuck_bytes_ = left;
   stuck_lag_ms_ = log_.metadata.options().min_compaction_lag_ms;
+  is_obstacle_temporary_ = false;
+  const Offset last_stable = log_.segments.view().offsets().last_stable;
   if (stuck_lag_ms_ > 0) {
     warn_of_growth("min.compaction.lag.ms=" + std::to_string(stuck_lag_ms_) +
                    " keeps its recent records; if no other reader needs them, " +
                    remedy_for({"min.compaction.lag.ms=0"}));
   } else if (!pass.skipped.empty()) {
     warn_of_growth("compaction skips unreadable data: " + pass.skipped.front().what);
+  } else if (pass.cleanable_to >= roll) {
+    warn_of_growth("a complete compaction has left " + std::to_string(left) +
+                   " bytes; look for another writer's records or record headers");
+  } else if (last_stable < roll) {
+    warn_of_growth("compaction cannot pass another writer's open transaction at offset " +
+                   std::to_string(last_stable));
   } else {
-    warn_of_growth("compaction has left " + std::to_string(left) + " bytes, and ended at offset " +
-                   std::to_string(pass.cleaned_to) +
-                   "; look for another writer's open transaction or record headers");
+    // A backup, a transaction that has ended since, or a failed save, which the log has reported.
+    is_obstacle_temporary_ = true;
   }
 }
 

@@ -67,11 +67,12 @@ class LogShrinker {
   std::int64_t needed_bytes() const;
   bool is_space_short() const;
   bool is_outgrown() const;
+  bool has_obstacle_ended() const;
   void start_or_resume(bool may_start);
   Task<Status> shrink(LiveState live);
   Task<Status> make_room(std::int64_t bytes);
   bool needs_next_pass(const LiveState& live, int number, std::int64_t left);
-  void back_off(const CompactionResult& pass, std::int64_t left);
+  void back_off(const CompactionResult& pass, Offset roll, std::int64_t left);
   void warn_of_growth(const std::string& obstacle);
   std::string remedy_for(const std::vector<std::string>& settings) const;
 
@@ -81,9 +82,10 @@ class LogShrinker {
 
   std::atomic<bool> is_kept_small_{false};
   std::optional<Hint> hint_;
-  std::int64_t overhead_per_key_ = 0;  // batch headers and markers that compaction has to keep
-  std::int64_t stuck_bytes_ = 0;       // that the last passes have left, if far above the state
-  std::int64_t stuck_lag_ms_ = 0;      // min.compaction.lag.ms at that time
+  std::int64_t overhead_per_key_ = 0;   // batch headers and markers that compaction has to keep
+  std::int64_t stuck_bytes_ = 0;        // that the last passes have left, if far above the state
+  std::int64_t stuck_lag_ms_ = 0;       // min.compaction.lag.ms at that time
+  bool is_obstacle_temporary_ = false;  // of those passes
   bool is_running_ = false;
   bool has_warned_ = false;
   Done waiter_;
