@@ -13,6 +13,7 @@
 #include <map>
 
 #include <gtest/gtest.h>
+#include <linux/securebits.h>
 #include <sched.h>
 
 #include "oncelog/io.h"
@@ -112,8 +113,10 @@ class RootLinks : public ::testing::TestWithParam<bool> {
   void expect_in_namespace_of(uid_t user, const std::function<bool()>& body) {
     io_.reset();
     const int code = run_in_child([&] {
-      if (::setuid(user) != 0 || ::prctl(PR_SET_DUMPABLE, 1) != 0 ||
-          ::unshare(CLONE_NEWUSER) != 0 ||
+      // Some systems, such as Ubuntu 24.04, restrict user namespaces without CAP_SYS_ADMIN. So the
+      // child keeps root's capabilities until it enters the namespace, which drops them.
+      if (::prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP) != 0 || ::setuid(user) != 0 ||
+          ::prctl(PR_SET_DUMPABLE, 1) != 0 || ::unshare(CLONE_NEWUSER) != 0 ||
           !(std::ofstream("/proc/self/uid_map") << "0 " << user << " 1" << std::flush))
         return kSandboxSkipped;
       io_ = make_io();
