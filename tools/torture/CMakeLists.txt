@@ -67,7 +67,7 @@ add_library(oncelog_torture STATIC
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_torture
   PUBLIC oncelog oncelog_sim oncelog_block_recorder oncelog_html oncelog_json oncelog_process
-  PRIVATE oncelog_build_flags)
+  PRIVATE oncelog_build_flags oncelog_mounts)
 add_subdirectory(store)
 add_subdirectory(cluster)
 add_subdirectory(disk)

@@ -1,4 +1,4 @@
-// Maps paths to disks with stat, /proc/self/mountinfo and sysfs.
+// Maps paths to disks with stat and sysfs.
 #include "tools/torture/power/shared_disk.h"
 
 #include <sys/stat.h>
@@ -6,10 +6,11 @@
 #include <sys/sysmacros.h>
 
 #include <fstream>
-#include <sstream>
 #include <system_error>
 
 #include <linux/magic.h>
+
+#include "tools/common/mounts.h"
 
 namespace oncelog::torture {
 namespace {
@@ -36,34 +37,9 @@ std::optional<dev_t> device_of(const fs::path& path) {
   return file.st_dev;
 }
 
-/// The block device that is mounted at the longest prefix of `path`. Needed for btrfs, whose
-/// subvolumes have device numbers that sysfs does not list.
-std::optional<dev_t> mounted_device_of(const fs::path& path) {
-  std::ifstream mounts("/proc/self/mountinfo");
-  const std::string wanted = (path / "").string();
-  std::size_t longest = 0;
-  std::string source;
-  for (std::string line; std::getline(mounts, line);) {
-    std::istringstream fields(line);
-    std::string word;
-    std::string mount_point;
-    fields >> word >> word >> word >> word >> mount_point;
-    const std::string prefix = (fs::path(mount_point) / "").string();
-    if (!wanted.starts_with(prefix) || prefix.size() < longest) continue;
-    while (fields >> word && word != "-") {
-    }
-    fields >> word >> source;
-    longest = prefix.size();
-  }
-  struct stat node {};
-  if (::stat(source.c_str(), &node) != 0 || !S_ISBLK(node.st_mode)) return std::nullopt;
-  return node.st_rdev;
-}
-
 /// Empty if the path is not on a block device.
 fs::path sysfs_directory_of(const fs::path& path) {
-  std::optional<dev_t> device = device_of(path);
-  if (device && major(*device) == 0) device = mounted_device_of(path);
+  const std::optional<dev_t> device = tools::block_device_of(path);
   if (!device) return {};
   return "/sys/dev/block/" + std::to_string(major(*device)) + ':' + std::to_string(minor(*device));
 }
