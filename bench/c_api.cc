@@ -13,8 +13,11 @@
 #include "oncelog/c.h"
 #include "oncelog/store.h"
 
+#include "tools/bench/workloads/batch_cycle.h"
+
 namespace {
 
+using oncelog::tools::bench::BatchCycle;
 using Bytes = std::span<const std::byte>;
 
 constexpr int kRounds = 20;  // each has new files, whose placement on the disk matters
@@ -115,9 +118,11 @@ double median(std::vector<double> values) {
 
 /// The median latency of one block, in microseconds.
 template <class Side>
-double run_block(Side& side, Bytes batch) {
+double run_block(Side& side, const BatchCycle& batches, long block) {
+  auto next = static_cast<std::size_t>(block * kBlockAppends);
   std::vector<double> latencies(kBlockAppends);
   for (double& latency : latencies) {
+    const Bytes batch = batches.batch(next++);
     const auto start = std::chrono::steady_clock::now();
     side.append(batch);
     latency =
@@ -127,7 +132,7 @@ double run_block(Side& side, Bytes batch) {
 }
 
 /// Prints and returns the median overhead of adjacent blocks, in percent.
-double compare(const std::string& scratch, Workload work, Bytes batch, long appends) {
+double compare(const std::string& scratch, Workload work, const BatchCycle& batches, long appends) {
   std::vector<double> c_us;
   std::vector<double> cpp_us;
   std::vector<double> overheads;
@@ -138,9 +143,9 @@ double compare(const std::string& scratch, Workload work, Bytes batch, long appe
     ThroughCpp cpp(scratch + "/cpp", work);
     for (long block = 0; block * kBlockAppends * kRounds < appends; ++block) {
       const bool c_first = (round + block) % 2 == 0;
-      if (c_first) c_us.push_back(run_block(c, batch));
-      cpp_us.push_back(run_block(cpp, batch));
-      if (!c_first) c_us.push_back(run_block(c, batch));
+      if (c_first) c_us.push_back(run_block(c, batches, 2 * block));
+      cpp_us.push_back(run_block(cpp, batches, 2 * block + 1));
+      if (!c_first) c_us.push_back(run_block(c, batches, 2 * block));
       overheads.push_back(100 * (c_us.back() / cpp_us.back() - 1));
     }
   }
@@ -164,13 +169,11 @@ int main(int argc, char** argv) {
     std::perror(argv[1]);
     return 2;
   }
-  oncelog::RecordBatchBuilder builder;
-  builder.add({.timestamp_ms = 1, .value = std::string(1024, 'x')});
-  const oncelog::Buffer batch = std::move(builder).finish();
+  const BatchCycle batches({.record_bytes = 1024});
   bool met = true;
   for (const bool durable : {true, false}) {
     for (const bool asynchronous : {false, true}) {
-      const double overhead = compare(scratch, {durable, asynchronous}, batch.bytes(), appends);
+      const double overhead = compare(scratch, {durable, asynchronous}, batches, appends);
       if (durable && overhead >= 5) met = false;
     }
   }

@@ -16,7 +16,7 @@ trap 'rm -rf "$scratch"' EXIT
 partition=$scratch/data/bench-0
 
 record_bytes=$((value_bytes + 10))
-head -n $((mib * 1048576 / record_bytes)) <(yes "$(printf '%0*d' "$value_bytes" 0)") |
+"$oncelog" bench values --record-bytes "$value_bytes" --count $((mib * 1048576 / record_bytes)) |
   "$oncelog" produce "$partition" --durability written --batch-records $((16384 / record_bytes + 1))
 segments=$(printf '%s,' "$partition"/*.log)
 

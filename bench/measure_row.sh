@@ -51,8 +51,8 @@ broker_restarts() {
   for round in 0 1 2; do
     for turn in 0 1 2; do
       index=$(((round + turn) % 3))
-      "$bench/kafka/restart.py" "$(size 256 50)" "${kinds[index]}" "${programs[index]}" \
-        --kill "$(size 10 1)" | tee -a "$ONCELOG_SAVE"
+      ONCELOG=$program "$bench/kafka/restart.py" "$(size 256 50)" "${kinds[index]}" \
+        "${programs[index]}" --kill "$(size 10 1)" | tee -a "$ONCELOG_SAVE"
     done
   done
 }

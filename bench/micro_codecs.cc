@@ -1,27 +1,19 @@
 // Checksums and codecs on their own.
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
 #include <benchmark/benchmark.h>
 
 #include "storage/base/crc32c.h"
 #include "storage/format/codec.h"
+#include "tools/bench/workloads/record_values.h"
 
 namespace oncelog {
 namespace {
 
-/// Half of it compresses well, as records of JSON do.
 std::vector<std::byte> sample(std::int64_t size) {
-  constexpr std::string_view kWords = "{\"customer\": 4711, \"article\": \"bicycle\", \"count\": ";
   std::vector<std::byte> bytes(static_cast<std::size_t>(size));
-  std::uint32_t random = 1;
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    random = random * 1664525 + 1013904223;
-    const bool is_text = i / 64 % 2 == 0;
-    const auto letter = static_cast<std::byte>(kWords[i % kWords.size()]);
-    bytes[i] = is_text ? letter : static_cast<std::byte>(random >> 24U);
-  }
+  tools::bench::RecordValues::fill(bytes);
   return bytes;
 }
 

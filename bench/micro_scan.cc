@@ -9,6 +9,7 @@
 
 #include "storage/format/batch_header.h"
 #include "storage/segment/segment_scanner.h"
+#include "tools/bench/workloads/batch_cycle.h"
 #include "tools/common/io_files.h"
 
 namespace oncelog {
@@ -17,12 +18,10 @@ namespace {
 constexpr std::int64_t kFileBytes = 64 << 20;
 
 Status fill(File& file, std::int64_t batch_bytes) {
-  RecordBatchBuilder builder;
-  builder.add(
-      {.timestamp_ms = 0, .value = std::string(static_cast<std::size_t>(batch_bytes), 'x')});
-  Buffer batch = std::move(builder).finish();
-  const auto size = static_cast<std::int64_t>(batch.size());
+  const tools::bench::BatchCycle batches({.record_bytes = batch_bytes});
+  const auto size = std::ssize(batches.batch(0));
   for (std::int64_t position = 0; position + size <= kFileBytes; position += size) {
+    Buffer batch = Buffer::copy_of(batches.batch(static_cast<std::size_t>(position / size)));
     set_base_offset(batch.mutable_bytes(), position / size);
     ONCELOG_TRY(file.write_at(position, batch.bytes()));
   }

@@ -39,7 +39,8 @@ run_migrate() {
   grep -oP '"compareMs":\K[0-9]+' report >>compare.ms
 }
 
-head -c $((mib * 1024 * 768)) /dev/urandom | base64 -w "$record_bytes" >lines
+"$program" bench values --record-bytes "$record_bytes" \
+  --count $((mib * 1048576 / record_bytes)) >lines
 "$program" produce data/source-0 <lines >/dev/null
 tries=0
 for ((round = 0; round <= rounds; round++)); do

@@ -38,6 +38,7 @@ smoke oncelog bench e2e --library --serve --save e2e.json "${briefly[@]}"
 smoke oncelog bench report e2e.json --html e2e.html
 smoke oncelog bench recover --saved-mib 1 --tail-kib 64 --rounds 1 --cold
 smoke oncelog bench disk --ms 20 .
+smoke oncelog bench values --record-bytes 60 --count 2
 smoke oncelog bench compare --ms 20 --rounds 1
 smoke oncelog bench compare --rate 1000 --warm-up 0 --ms 20 --rounds 1
 smoke oncelog bench compare --workload many-logs --logs 16 --journal-mib 1 --ms 20 --rounds 1

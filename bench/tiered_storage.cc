@@ -17,7 +17,6 @@
 #include <future>
 #include <map>
 #include <memory>
-#include <random>
 #include <string>
 #include <thread>
 #include <utility>
@@ -25,6 +24,8 @@
 
 #include "oncelog/s3.h"
 #include "oncelog/store.h"
+
+#include "tools/bench/workloads/record_values.h"
 
 namespace oncelog {
 namespace {
@@ -54,15 +55,10 @@ double peak_memory_mib() {
 
 /// A batch of records of 1 KiB.
 Buffer batch_of(int records) {
-  static const std::string value = [] {
-    std::string text(1024, '\0');
-    std::generate(text.begin(), text.end(),
-                  [random = std::minstd_rand()]() mutable { return static_cast<char>(random()); });
-    return text;
-  }();
+  static tools::bench::RecordValues values(1024);
   RecordBatchBuilder builder;
   for (int i = 0; i < records; ++i)
-    builder.add({.timestamp_ms = 1, .value = value});
+    builder.add({.timestamp_ms = 1, .value = values.next()});
   return std::move(builder).finish();
 }
 

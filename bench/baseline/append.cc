@@ -45,14 +45,15 @@ void append_one(const Arguments& arguments) {
 /// Writes into the page cache, to a new file that goes afterwards.
 void write_buffered(const Arguments& arguments) {
   const std::string path = arguments.text("file");
-  const std::string bytes(static_cast<std::size_t>(arguments.number("bytes", 10240)), 'x');
+  const std::int64_t bytes = arguments.number("bytes", 10240);
+  RecordValues values(bytes);
   const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (file < 0) fail(path);
   const std::int64_t begin = now_ns();
   const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
   std::int64_t position = 0;
-  for (; position == 0 || now_ns() < end; position += static_cast<std::int64_t>(bytes.size())) {
-    if (::pwrite(file, bytes.data(), bytes.size(), position) < 0) fail(path);
+  for (; position == 0 || now_ns() < end; position += bytes) {
+    if (::pwrite(file, values.next().data(), values.value_bytes(), position) < 0) fail(path);
   }
   const double seconds = static_cast<double>(now_ns() - begin) / 1e9;
   ::unlink(path.c_str());

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -32,7 +33,7 @@ class GroupLog {
         writing_(group_bytes_max) {}
 
   /// Returns when the bytes are on the disk.
-  void append(const std::string& bytes) {
+  void append(std::string_view bytes) {
     std::unique_lock lock(mutex_);
     std::memcpy(static_cast<char*>(filling_.data()) + filled_, bytes.data(), bytes.size());
     filled_ += bytes.size();
@@ -88,16 +89,16 @@ void append_threads(const Arguments& arguments) {
   GroupLog log(
       file, file_bytes,
       bytes * static_cast<std::int64_t>(threads) / kBlockBytes * kBlockBytes + kBlockBytes);
-  const std::string record(static_cast<std::size_t>(bytes), 'x');
+  const RecordValues generated(bytes);  // the callers share its text, so they start at once
   std::vector<std::vector<double>> micros(threads);
   const std::int64_t begin = now_ns();
   const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
   std::vector<std::thread> callers;
   callers.reserve(threads);
   for (std::vector<double>& own : micros) {
-    callers.emplace_back([&log, &record, &own, end] {
+    callers.emplace_back([&log, &own, end, values = RecordValues(bytes, callers.size())]() mutable {
       for (std::int64_t before = now_ns(); own.empty() || before < end;) {
-        log.append(record);
+        log.append(values.next());
         const std::int64_t after = now_ns();
         own.push_back(static_cast<double>(after - before) / 1000);
         before = after;

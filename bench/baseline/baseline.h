@@ -8,7 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "tools/bench/workloads/record_values.h"
+
 namespace oncelog::baseline {
+
+using tools::bench::RecordValues;
 
 /// `--name value` pairs. Ends the program with exit code 2 on what is missing or no number.
 class Arguments {

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <random>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -50,7 +51,7 @@ void append_files(const Arguments& arguments) {
   const std::string directory = arguments.text("dir");
   std::vector<int> files = open_files(directory, arguments.number("files", 256));
   const std::int64_t outstanding = arguments.number("outstanding", 64);
-  std::vector<char> bytes(static_cast<std::size_t>(outstanding * kRecord), 'x');
+  RecordValues values(outstanding * kRecord);
   std::vector<std::int64_t> sizes(files.size());
   std::vector<std::int64_t> waiting(files.size());
   std::vector<std::int64_t> flying(files.size());
@@ -71,8 +72,8 @@ void append_files(const Arguments& arguments) {
     for (const std::size_t file : ready) {
       flying[file] = std::exchange(waiting[file], 0);
       io_uring_sqe* write = next_entry(ring);
-      io_uring_prep_write(write, files[file], bytes.data(),
-                          static_cast<unsigned>(flying[file] * kRecord),
+      const std::string_view bytes = values.next(static_cast<std::size_t>(flying[file] * kRecord));
+      io_uring_prep_write(write, files[file], bytes.data(), static_cast<unsigned>(bytes.size()),
                           static_cast<std::uint64_t>(sizes[file]));
       write->flags |= IOSQE_IO_LINK;
       io_uring_sqe_set_data64(write, files.size());

@@ -26,7 +26,7 @@ constexpr std::int64_t kEntryHeaderBytes = 24;
 class BareJournal {
  public:
   BareJournal(const std::string& path, const GroupLoad& load)
-      : batch_(static_cast<std::size_t>(load.bytes), 'x'),
+      : batches_(load.bytes),
         ring_bytes_(std::max(load.journal_bytes, frame_bytes(load.group))),
         frames_(ring_bytes_),
         file_(open_written(path, ring_bytes_)),
@@ -38,17 +38,19 @@ class BareJournal {
     ::close(file_);
   }
 
-  /// Checksums each batch, copies it into a frame, and checksums, writes and flushes the frame.
+  /// Copies each batch into a frame and checksums it, then checksums, writes and flushes the frame.
   void commit(std::int64_t count, SegmentCopies* segments = nullptr) {
     if (segments != nullptr) segments->wait_for_room();
     const std::int64_t bytes = frame_bytes(count);
     if (position_ + bytes > ring_bytes_) position_ = 0;
+    const std::size_t batch_bytes = batches_.value_bytes();
     char* const frame = static_cast<char*>(frames_.data()) + position_;
     for (std::int64_t i = 0; i < count; ++i) {
       char* const entry = frame + i * entry_bytes();
-      const unsigned crc = crc32_iscsi(batch_.data(), static_cast<int>(batch_.size()), ~0U);
+      auto* const batch = reinterpret_cast<unsigned char*>(entry + kEntryHeaderBytes);
+      std::memcpy(batch, batches_.next().data(), batch_bytes);
+      const unsigned crc = crc32_iscsi(batch, static_cast<int>(batch_bytes), ~0U);
       std::memcpy(entry + sizeof(XXH64_hash_t), &crc, sizeof(crc));
-      std::memcpy(entry + kEntryHeaderBytes, batch_.data(), batch_.size());
     }
     const auto size = static_cast<std::size_t>(bytes);
     const XXH64_hash_t checksum = XXH3_64bits(frame, size);
@@ -61,12 +63,14 @@ class BareJournal {
     position_ += bytes;
     if (segments == nullptr) return;
     for (std::int64_t i = 0; i < count; ++i)
-      segments->add({frame + i * entry_bytes() + kEntryHeaderBytes, batch_.size()});
+      segments->add({frame + i * entry_bytes() + kEntryHeaderBytes, batch_bytes});
     segments->end_frame(bytes);
   }
 
  private:
-  std::int64_t entry_bytes() const { return kEntryHeaderBytes + std::ssize(batch_); }
+  std::int64_t entry_bytes() const {
+    return kEntryHeaderBytes + static_cast<std::int64_t>(batches_.value_bytes());
+  }
   std::int64_t frame_bytes(std::int64_t count) const {
     return (count * entry_bytes() + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
   }
@@ -94,7 +98,7 @@ class BareJournal {
     fail("journal write");
   }
 
-  std::vector<unsigned char> batch_;
+  RecordValues batches_;
   const std::int64_t ring_bytes_;
   const AlignedBytes frames_;  // mirrors the file, as a write-behind journal retains its frames
   const int file_;

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <cstring>
 #include <vector>
 
 #include "bench/baseline/baseline.h"
@@ -22,7 +21,7 @@ AlignedBytes::AlignedBytes(std::int64_t bytes)
                                static_cast<std::size_t>(bytes))) {
   if (data_ == nullptr) fail("memory");
   ::madvise(data_, static_cast<std::size_t>(bytes), MADV_HUGEPAGE);  // as the engine's frames
-  std::memset(data_, 'x', static_cast<std::size_t>(bytes));
+  RecordValues::fill({static_cast<std::byte*>(data_), static_cast<std::size_t>(bytes)});
 }
 
 AlignedBytes::~AlignedBytes() {

@@ -9,7 +9,7 @@ namespace oncelog::baseline {
 
 inline constexpr std::int64_t kBlockBytes = 4096;
 
-/// Memory aligned for direct I/O, filled with one letter.
+/// Memory aligned for direct I/O, filled with record values.
 class AlignedBytes {
  public:
   explicit AlignedBytes(std::int64_t bytes);  ///< a multiple of kBlockBytes

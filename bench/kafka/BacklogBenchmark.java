@@ -3,8 +3,6 @@ import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
 
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import oncelog.cluster.BenchmarkCluster;
@@ -16,6 +14,7 @@ import oncelog.support.Comparison;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
 import oncelog.support.RawClient;
+import oncelog.support.RecordValues;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Wait;
@@ -37,7 +36,6 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * Reads of a cached backlog from oncelog and from Kafka: by a consumer of a single node, or with
@@ -165,34 +163,36 @@ public final class BacklogBenchmark {
 
   /** Sends at least {@code bytes}. A Produce request has room for only one batch of a partition. */
   private static void fill(Broker broker, String topic, Batch batch, long bytes) throws Exception {
-    var records = new SimpleRecord[batch.records];
-    Arrays.fill(records, new SimpleRecord(System.currentTimeMillis(), new byte[batch.valueBytes]));
-    var encoded = MemoryRecords.withRecords(Compression.NONE, records);
-    var request = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(30_000);
-    request.topicData().add(new TopicProduceData().setName(topic)
-        .setPartitionData(List.of(new PartitionProduceData().setRecords(encoded))));
+    var values = new RecordValues(batch.valueBytes);
     try (var client = new RawClient(broker)) {
-      for (long left = (bytes - 1) / encoded.sizeInBytes() + 1; left > 0; ) {
-        int count = (int) Math.min(left, PIPELINED_REQUESTS);
-        for (var response : client.pipeline(Collections.nCopies(count, request), 9)) {
+      for (long left = bytes; left > 0; ) {
+        List<ProduceRequestData> requests = new ArrayList<>();
+        while (left > 0 && requests.size() < PIPELINED_REQUESTS) {
+          var encoded =
+              MemoryRecords.withRecords(Compression.NONE, values.nextRecords(batch.records));
+          var request = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(30_000);
+          request.topicData().add(new TopicProduceData().setName(topic)
+              .setPartitionData(List.of(new PartitionProduceData().setRecords(encoded))));
+          requests.add(request);
+          left -= encoded.sizeInBytes();
+        }
+        for (var response : client.pipeline(requests, 9)) {
           var stored = ((ProduceResponseData) response).responses().iterator().next();
           Errors.forCode(stored.partitionResponses().get(0).errorCode()).maybeThrow();
         }
-        left -= count;
       }
     }
   }
 
   /** Each record is a batch. Every tenth transaction is aborted. */
   private static void fillWithTransactions(Broker leader) throws Exception {
-    var record =
-        new ProducerRecord<String, String>(TRANSACTIONAL, 0, null, "x".repeat(KILOBYTE.valueBytes));
+    var values = new RecordValues(KILOBYTE.valueBytes);
     long transactions = BACKLOG_BYTES / KILOBYTE.valueBytes / BATCHES_PER_TRANSACTION + 1;
     try (var producer = leader.clients().transactionalProducer("backlog", "batch.size=1024")) {
       for (int transaction = 1; transaction <= transactions; transaction++) {
         producer.beginTransaction();
         for (int index = 0; index < BATCHES_PER_TRANSACTION; index++) {
-          producer.send(record);
+          producer.send(new ProducerRecord<>(TRANSACTIONAL, 0, null, values.nextText()));
         }
         producer.flush();
         if (transaction % 10 == 0) {

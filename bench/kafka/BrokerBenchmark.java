@@ -4,7 +4,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
@@ -15,6 +14,7 @@ import oncelog.support.Comparison;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
 import oncelog.support.RawClient;
+import oncelog.support.RecordValues;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Settings;
@@ -33,7 +33,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /**
  * Throughput of one Java producer on oncelog, default Kafka, and Kafka with flush.messages=1.
  *
- * <p>Records have 1,000 random bytes and go to the partitions in rotation. The producer has its
+ * <p>Records have 1,000 bytes and go to the partitions in rotation. The producer has its
  * default settings, which include acks=all and idempotence. Runs are interleaved after a warm-up,
  * and ratios are those of the medians. The argument --short omits the flushing Kafka.
  *
@@ -81,7 +81,7 @@ public final class BrokerBenchmark {
 
   private final Sandbox box;
   private final Map<String, Object> overrides = new HashMap<>();
-  private final byte[] value = new byte[RECORD_BYTES];
+  private final RecordValues values = new RecordValues(RECORD_BYTES);
   private final boolean isShort;
   private final List<Workload> workloads;
   private final int rounds;
@@ -92,7 +92,6 @@ public final class BrokerBenchmark {
 
   private BrokerBenchmark(Sandbox box, String[] arguments) throws Exception {
     this.box = box;
-    new Random(1).nextBytes(value);
     isShort = List.of(arguments).contains("--short");
     boolean tls = List.of(arguments).contains("--tls");
     String wanted = System.getenv().getOrDefault("ONCELOG_WORKLOAD", "");
@@ -325,7 +324,7 @@ public final class BrokerBenchmark {
     }
     String topic = workload.topic();
     for (int partition = 0; partition < workload.partitions(); partition++) {
-      producer.send(new ProducerRecord<>(topic, partition, null, value), (stored, error) -> {
+      producer.send(new ProducerRecord<>(topic, partition, null, values.next()), (_, error) -> {
         if (error != null) {
           failure = error;
         }

@@ -17,6 +17,7 @@ import oncelog.cluster.Cluster;
 import oncelog.cluster.Node;
 import oncelog.support.Comparison;
 import oncelog.support.Env;
+import oncelog.support.RecordValues;
 import oncelog.support.Sandbox;
 import oncelog.support.Settings;
 import oncelog.support.WarmUp;
@@ -57,7 +58,7 @@ public final class ClusterBenchmark {
 
   private final Sandbox box;
   private final Map<String, String> overrides;
-  private final byte[] value = new byte[1000];
+  private final RecordValues values = new RecordValues(1000);
   private final int rounds = (int) Env.number("ONCELOG_ROUNDS", 5);
   private final long runNs = Env.number("ONCELOG_RUN_MS", 3000) * 1_000_000;
   private final List<Side> sides = new ArrayList<>();
@@ -66,7 +67,6 @@ public final class ClusterBenchmark {
   private ClusterBenchmark(Sandbox box, String[] arguments) {
     this.box = box;
     overrides = Settings.parse(arguments);
-    new Random(1).nextBytes(value);
     if (rounds < 1 || runNs < 1) {
       throw new IllegalArgumentException("ONCELOG_ROUNDS and ONCELOG_RUN_MS must be positive");
     }
@@ -216,7 +216,7 @@ public final class ClusterBenchmark {
 
   private void send(Producer<byte[], byte[]> producer, String topic, int first, int count) {
     for (int partition = first; partition < first + count; partition++) {
-      producer.send(new ProducerRecord<>(topic, partition, null, value), (stored, error) -> {
+      producer.send(new ProducerRecord<>(topic, partition, null, values.next()), (_, error) -> {
         if (error != null) {
           failure = error;
         }

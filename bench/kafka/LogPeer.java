@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -39,12 +40,15 @@ import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 /**
  * Runs the workloads of {@code oncelog bench compare} on Kafka's log. The program embeds this file.
  *
- * <p>Prints Kafka's version, and then one JSON object for each input line of the form
- * {@code WORKLOAD THREADS RECORDS RECORD_BYTES MILLISECONDS LOG_BYTES DIRECTORY}.
+ * <p>The argument is a file with a record value on each line. Prints Kafka's version, and then one
+ * JSON object for each input line of the form
+ * {@code WORKLOAD THREADS RECORDS MILLISECONDS LOG_BYTES DIRECTORY}.
  */
 public final class LogPeer {
   private static final int FETCH_BYTES = 1 << 20;
   private static final int TIMED_FETCH_BYTES = 64 << 10;
+  // Bounds the heap that tiny values take, so that they do not prolong garbage collections.
+  private static final int VALUES_MAX = 1 << 16;
   private static final BrokerTopicStats STATS = new BrokerTopicStats();
   // Has room for a batch that is larger than the fetch size.
   private static final ByteBuffer PAGE = ByteBuffer.allocateDirect(2 * FETCH_BYTES);
@@ -52,26 +56,31 @@ public final class LogPeer {
   private final KafkaScheduler scheduler = new KafkaScheduler(1);
   private final String workload;
   private final int threads;
-  private final SimpleRecord[] batchRecords;
-  private final byte[] batch;
+  private final SimpleRecord[][] batchRecords;
+  private final byte[][] batches;
+  private final AtomicLong batchesTaken = new AtomicLong();
   private final long runNanos;
   private final long logBytes;
   private final Path directory;
 
-  private LogPeer(String request) {
-    String[] words = request.split(" ", 7);
+  private LogPeer(String request, byte[][] values) {
+    String[] words = request.split(" ", 6);
     workload = words[0];
     threads = Integer.parseInt(words[1]);
-    batchRecords = makeRecords(Integer.parseInt(words[2]), Integer.parseInt(words[3]));
-    batch = encodeBatch(batchRecords);
-    runNanos = Long.parseLong(words[4]) * 1_000_000;
-    logBytes = Long.parseLong(words[5]);
-    directory = Path.of(words[6], "bench-0");
+    batchRecords = makeRecords(Integer.parseInt(words[2]), values);
+    batches = Arrays.stream(batchRecords).map(LogPeer::encodeBatch).toArray(byte[][]::new);
+    runNanos = Long.parseLong(words[3]) * 1_000_000;
+    logBytes = Long.parseLong(words[4]);
+    directory = Path.of(words[5], "bench-0");
   }
 
   public static void main(String[] arguments) throws Exception {
     PrintStream responses = System.out;
     System.setOut(System.err);
+    byte[][] values;
+    try (var lines = Files.lines(Path.of(arguments[0]))) {
+      values = lines.limit(VALUES_MAX).map(String::getBytes).toArray(byte[][]::new);
+    }
     var build = new Properties();
     try (var file = Time.class.getResourceAsStream("/kafka/kafka-version.properties")) {
       build.load(file);
@@ -79,16 +88,18 @@ public final class LogPeer {
     responses.printf("{\"version\": \"%s\"}%n", build.getProperty("version"));
     var requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-      responses.println(new LogPeer(line).run());
+      responses.println(new LogPeer(line, values).run());
     }
   }
 
-  private static SimpleRecord[] makeRecords(int count, int valueBytes) {
-    byte[] value = new byte[valueBytes];
-    Arrays.fill(value, (byte) 'x');
-    SimpleRecord[] records = new SimpleRecord[count];
-    Arrays.fill(records, new SimpleRecord(System.currentTimeMillis(), value));
-    return records;
+  /** Divides the values into batches of {@code count} records. */
+  private static SimpleRecord[][] makeRecords(int count, byte[][] values) {
+    long now = System.currentTimeMillis();
+    var all = new SimpleRecord[Math.ceilDiv(values.length, count)][count];
+    for (int index = 0; index < all.length * count; index++) {
+      all[index / count][index % count] = new SimpleRecord(now, values[index % values.length]);
+    }
+    return all;
   }
 
   private static byte[] encodeBatch(SimpleRecord[] records) {
@@ -122,6 +133,7 @@ public final class LogPeer {
   }
 
   private MemoryRecords nextBatch() {
+    byte[] batch = batches[(int) (batchesTaken.getAndIncrement() % batches.length)];
     return MemoryRecords.readableRecords(ByteBuffer.wrap(batch.clone()));
   }
 
@@ -158,9 +170,9 @@ public final class LogPeer {
   }
 
   private void fill(UnifiedLog log) throws IOException {
-    for (long bytes = 0; bytes < logBytes; bytes += batch.length) {
+    for (long bytes = 0; bytes < logBytes; bytes += batches[0].length) {
       if (workload.equals("committed")) {
-        appendTransaction(log, (int) (bytes / batch.length));
+        appendTransaction(log, (int) (bytes / batches[0].length));
       } else {
         log.appendAsLeader(nextBatch(), 0);
       }
@@ -171,8 +183,9 @@ public final class LogPeer {
 
   /** Every tenth transaction is aborted. */
   private void appendTransaction(UnifiedLog log, int index) {
+    SimpleRecord[] records = batchRecords[index % batchRecords.length];
     log.appendAsFollower(MemoryRecords.withTransactionalRecords(log.logEndOffset(),
-        Compression.NONE, 1, (short) 0, index * batchRecords.length, 0, batchRecords), 0);
+        Compression.NONE, 1, (short) 0, index * records.length, 0, records), 0);
     var outcome = index % 10 == 0 ? ControlRecordType.ABORT : ControlRecordType.COMMIT;
     log.appendAsFollower(MemoryRecords.withEndTransactionMarker(log.logEndOffset(),
         System.currentTimeMillis(), 0, 1, (short) 0, new EndTransactionMarker(outcome, 0)), 0);

@@ -3,7 +3,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -11,6 +10,7 @@ import oncelog.support.Broker;
 import oncelog.support.Env;
 import oncelog.support.Kafka;
 import oncelog.support.RawClient;
+import oncelog.support.RecordValues;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.WarmUp;
@@ -27,7 +27,6 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * Isolation between the clients of a broker.
@@ -42,13 +41,16 @@ public final class NeighbourBenchmark {
   private static final int REQUESTS = 1000;
   private static final long INTERVAL_NS = 2_000_000;
   private static final int BULK_PARTITIONS = 16;
+  private static final int ZIPPED_RECORDS = 9000; // their batch stays below max.message.bytes
   private static final int WIDE_PARTITIONS = 2000;
 
   private final Sandbox box;
   private final int rounds = (int) Env.number("ONCELOG_ROUNDS", 3);
-  private final MemoryRecords small = records(Compression.NONE, 1, 100);
-  private final MemoryRecords zipped = records(Compression.gzip().build(), 16_000, 230);
-  private final MemoryRecords plain = records(Compression.NONE, 4000, 230);
+  private final RecordValues bulkValues = new RecordValues(1000);
+  private final MemoryRecords small = records(Compression.NONE, 1, new RecordValues(100));
+  private final RecordValues values = new RecordValues(230);
+  private final MemoryRecords zipped = records(Compression.gzip().build(), ZIPPED_RECORDS, values);
+  private final MemoryRecords plain = records(Compression.NONE, 4000, values);
   private volatile boolean isMeasuring;
 
   private NeighbourBenchmark(Sandbox box) {
@@ -95,13 +97,8 @@ public final class NeighbourBenchmark {
     }
   }
 
-  private static MemoryRecords records(Compression codec, int count, int bytes) {
-    Random random = new Random(1);
-    return MemoryRecords.withRecords(codec, IntStream.range(0, count)
-        .mapToObj(index -> ("%016x,%08x;".formatted(random.nextLong(), random.nextInt()))
-            .repeat(bytes / 26 + 1).substring(0, bytes).getBytes())
-        .map(value -> new SimpleRecord(System.currentTimeMillis(), value))
-        .toArray(SimpleRecord[]::new));
+  private static MemoryRecords records(Compression codec, int count, RecordValues values) {
+    return MemoryRecords.withRecords(codec, values.nextRecords(count));
   }
 
   private static void produce(RawClient client, String topic, int partition, MemoryRecords batch)
@@ -119,10 +116,9 @@ public final class NeighbourBenchmark {
     broker.clients().createTopic("zipped", 1);
     broker.clients().createTopic("recompressed", 1, "compression.type=gzip");
     broker.clients().createTopic("bulk", BULK_PARTITIONS);
-    MemoryRecords batch = records(Compression.NONE, 64, 1000);
     try (RawClient client = new RawClient(broker)) {
       for (int index = 0; index < 100 * BULK_PARTITIONS; index++) {
-        produce(client, "bulk", index % BULK_PARTITIONS, batch);
+        produce(client, "bulk", index % BULK_PARTITIONS, records(Compression.NONE, 64, bulkValues));
       }
       WarmUp.untilSteady("small requests", () -> smallRate(client));
     }
@@ -230,16 +226,16 @@ public final class NeighbourBenchmark {
   }
 
   /** The main loop is the first thread of the process. */
-  private static double mainLoopShare(Broker broker) throws Exception {
+  private double mainLoopShare(Broker broker) throws Exception {
     Path times = Path.of("/proc/%1$d/task/%1$d/schedstat".formatted(broker.process().pid()));
     long mainNs = Long.parseLong(Files.readString(times).split(" ")[0]);
     Duration total = broker.process().cpuTime();
-    String value = "x".repeat(1000);
     try (var producer = broker.clients().producer();
         var consumer = broker.clients().consumer()) {
       consumer.assign(partitions("bulk", BULK_PARTITIONS));
       consumer.seekToBeginning(List.of());
       for (int index = 0; index < 300_000; index++) {
+        String value = bulkValues.nextText();
         producer.send(new ProducerRecord<>("bulk", index % BULK_PARTITIONS, null, value));
         if (index % 100 == 0) {
           consumer.poll(Duration.ZERO);

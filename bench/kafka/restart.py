@@ -7,11 +7,13 @@
 
 By default, it restarts with a cold page cache, after a clean stop and after a crash. That needs
 xfsprogs and unmounts the slow disk, and so runs on no other. --kill runs on any disk, in the
-directory ONCELOG_BENCH_DIR. Needs python3-kafka.
+directory ONCELOG_BENCH_DIR. Needs python3-kafka. The records come from `oncelog bench values`; for
+Kafka, ONCELOG names that program if it is not in PATH.
 """
 
 import argparse
 import io
+import itertools
 import json
 import os
 import resource
@@ -53,10 +55,20 @@ def exchange(port: int, request: Request) -> Response:
     return request.RESPONSE_TYPE.decode(io.BytesIO(response[4:]))
 
 
+def encode_batch(value: str) -> bytes:
+    batch = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=2048)
+    batch.append(time.time_ns() // 1_000_000, None, value.encode())
+    batch.close()
+    return bytes(batch.buffer())
+
+
 class Broker:
     def __init__(self, kind: str, program: str) -> None:
         self.port, controller = free_port(), free_port()
         self.flushes_each_append = kind == "kafka-flushing"
+        oncelog = program if kind == "oncelog" else os.environ.get("ONCELOG", "oncelog")
+        values = output_of(oncelog, "bench", "values", "--record-bytes", "1024").splitlines()
+        self.batches = itertools.cycle([encode_batch(value) for value in values])
         HOME.mkdir()
         if kind == "oncelog":
             self.command = [program, "serve", f"{HOME}/data", "--port", str(self.port)]
@@ -100,12 +112,9 @@ class Broker:
 
     def append_to(self, partitions: list[int]) -> int:
         """Returns the number of records that those partitions had before."""
-        batch = MemoryRecordsBuilder(magic=2, compression_type=0, batch_size=2048)
-        batch.append(time.time_ns() // 1_000_000, None, bytes(1024))
-        batch.close()
         records = 0
         while partitions:
-            data = [(partition, bytes(batch.buffer())) for partition in partitions]
+            data = [(partition, next(self.batches)) for partition in partitions]
             results = self.ask(ProduceRequest[3](None, -1, 60_000, [("t", data)])).topics[0][1]
             partitions = [partition for partition, error, *_ in results if error]
             records += sum(offset for _, error, offset, *_ in results if not error)

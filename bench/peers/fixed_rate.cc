@@ -23,7 +23,7 @@ void measure_at_rate(Engine& engine, const baseline::Arguments& arguments) {
   errno = 0;
   if (rate < 1 || bytes < 1 || rate * run_ms < 1000)
     baseline::fail("--rate, --bytes and --ms must give at least one append");
-  const std::string value(static_cast<std::size_t>(bytes), 'x');
+  RecordValues values(bytes);
   const std::int64_t group_max = std::max<std::int64_t>((1 << 20) / bytes, 1);
   std::vector<double> micros;
   micros.reserve(static_cast<std::size_t>(rate * run_ms / 1000 + 1));
@@ -49,7 +49,7 @@ void measure_at_rate(Engine& engine, const baseline::Arguments& arguments) {
     }
     while (next - first < group_max && due(next) < std::min(now, end))
       ++next;
-    engine.commit(static_cast<std::uint64_t>(first), static_cast<int>(next - first), value);
+    engine.commit(static_cast<std::uint64_t>(first), static_cast<int>(next - first), values);
     now = now_ns();
     for (std::int64_t index = first; index < next; ++index)
       record(index, index == first ? now - jitter : now);

@@ -19,14 +19,17 @@ using baseline::now_ns;
 void measure(Engine& engine, const Arguments& arguments) {
   const auto threads = static_cast<std::size_t>(arguments.number("threads", 1));
   const auto records = static_cast<int>(arguments.number("records", 1));
-  const std::string value(static_cast<std::size_t>(arguments.number("record-bytes", 1024)), 'x');
+  std::vector<RecordValues> values;
+  values.reserve(threads);
+  for (std::size_t i = 0; i < threads; ++i)
+    values.emplace_back(arguments.number("record-bytes", 1024), i);
   const std::int64_t begin = now_ns();
   const std::int64_t end = begin + arguments.number("ms", 1000) * 1'000'000;
   std::atomic<std::uint64_t> next_key{0};
   std::vector<std::vector<double>> micros(threads);
-  const auto caller = [&](std::vector<double>& own) {
+  const auto caller = [&](std::vector<double>& own, RecordValues own_values) {
     for (std::int64_t before = now_ns(); own.empty() || before < end;) {
-      engine.commit(next_key.fetch_add(static_cast<std::uint64_t>(records)), records, value);
+      engine.commit(next_key.fetch_add(static_cast<std::uint64_t>(records)), records, own_values);
       const std::int64_t after = now_ns();
       own.push_back(static_cast<double>(after - before) / 1000);
       before = after;
@@ -34,7 +37,7 @@ void measure(Engine& engine, const Arguments& arguments) {
   };
   std::vector<std::thread> running;
   for (std::vector<double>& own : micros)
-    running.emplace_back(caller, std::ref(own));
+    running.emplace_back(caller, std::ref(own), values[running.size()]);
   for (std::thread& thread : running)
     thread.join();
   const double seconds = static_cast<double>(now_ns() - begin) / 1e9;

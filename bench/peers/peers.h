@@ -9,6 +9,8 @@
 
 namespace oncelog::peers {
 
+using baseline::RecordValues;
+
 /// Whatever fails inside ends the program with exit code 2 and one line.
 ///
 /// THREADS  `commit` from any thread.
@@ -18,9 +20,8 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
   virtual ~Engine() = default;
-  /// Stores `value` under each of `count` keys from `first_key` on, in one transaction; on the disk
-  /// when it returns.
-  virtual void commit(std::uint64_t first_key, int count, const std::string& value) = 0;
+  /// Stores the next `count` values under the keys from `first_key` on, in one durable transaction.
+  virtual void commit(std::uint64_t first_key, int count, RecordValues& values) = 0;
 };
 
 // Defined if the engine's headers were found at build time. False if its library is not installed.

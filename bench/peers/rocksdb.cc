@@ -129,14 +129,14 @@ void measure_rocksdb_groups(const baseline::Arguments& arguments) {
   const std::int64_t cold_logs = std::min(arguments.number("cold-read", 0), load.logs);
   if (cold_logs > 0) tune_for_cold_reads(options);
   auto db = std::make_unique<RocksDb>(arguments.text("dir"), options);
-  const std::string value(static_cast<std::size_t>(load.bytes), 'x');
+  RecordValues values(load.bytes);
   std::vector<std::uint64_t> next_offsets(static_cast<std::size_t>(load.logs));
   std::mt19937 random(1);
   rocksdb_writebatch_t* const batch = ONCELOG_LOADED(rocksdb_writebatch_create)();
   const auto commit = [&](std::int64_t count) {
     for (std::int64_t i = 0; i < count; ++i) {
       const std::size_t log = random() % next_offsets.size();
-      put_in_log(batch, log, next_offsets[log]++, value);
+      put_in_log(batch, log, next_offsets[log]++, values.next());
     }
     db->write(batch);
     ONCELOG_LOADED(rocksdb_writebatch_clear)(batch);
@@ -146,7 +146,7 @@ void measure_rocksdb_groups(const baseline::Arguments& arguments) {
     db->flush();
     ONCELOG_LOADED(rocksdb_compact_range)(db->handle(), nullptr, 0, nullptr, 0);
     db.reset();
-    return read_cold_logs(arguments.text("dir"), next_offsets, value.size(),
+    return read_cold_logs(arguments.text("dir"), next_offsets, values.value_bytes(),
                           static_cast<std::size_t>(cold_logs));
   };
   // The third WAL file is the first that can be a recycled one.

@@ -78,10 +78,11 @@ class RocksDb final : public Engine {
     ONCELOG_LOADED(rocksdb_close)(db_);
   }
 
-  void commit(std::uint64_t first_key, int count, const std::string& value) override {
+  void commit(std::uint64_t first_key, int count, RecordValues& values) override {
     rocksdb_writebatch_t* const batch = ONCELOG_LOADED(rocksdb_writebatch_create)();
     for (int i = 0; i < count; ++i) {
       const auto key = key_bytes(first_key + static_cast<std::uint64_t>(i));
+      const std::string_view value = values.next();
       ONCELOG_LOADED(rocksdb_writebatch_put)
       (batch, key.data(), key.size(), value.data(), value.size());
     }

@@ -70,7 +70,7 @@ class EventBatch {
     ONCELOG_LOADED(rocksdb_writebatch_singledelete)(batch_, key.data(), key.size());
   }
   /// Adds bytes that reach only the WAL.
-  void pad(const std::string& bytes) {
+  void pad(std::string_view bytes) {
     ONCELOG_LOADED(rocksdb_writebatch_put_log_data)(batch_, bytes.data(), bytes.size());
   }
   void commit_to(RocksDb& db) {
@@ -87,12 +87,12 @@ class EventBatch {
 void prepare_wal_files(RocksDb& db, const EventStoreWork& work) {
   // A brief run cannot fill a whole file.
   const std::int64_t file_mib = std::min(kMemtableMib, 1 + work.run_ms / 16);
-  const std::string mib(1 << 20, 'x');
+  RecordValues mib(1 << 20);
   const StreamVersion unused{static_cast<std::size_t>(work.streams), 0};
   EventBatch batch(work);
   for (int file = 0; file < 2; ++file) {
     for (std::int64_t i = 0; i < file_mib; ++i)
-      batch.pad(mib);
+      batch.pad(mib.next());
     batch.put(unused);  // the flush of an empty memtable would not end the WAL file
     batch.erase(unused);
     batch.commit_to(db);

@@ -90,15 +90,16 @@ class BatchReader {
 void measure_rocksdb_fetches(const baseline::Arguments& arguments) {
   const std::string kind = arguments.text("kind");
   const std::string directory = arguments.text("dir");
-  const std::string batch(static_cast<std::size_t>(arguments.number("bytes", 1024)), 'x');
+  RecordValues batches(arguments.number("bytes", 1024));
+  const std::size_t batch_bytes = batches.value_bytes();
   const auto log_bytes = static_cast<std::size_t>(arguments.number("log-bytes", 1 << 20));
   const auto fetch_bytes = static_cast<std::size_t>(arguments.number("fetch-bytes", 64 << 10));
-  const std::uint64_t per_fetch = std::max<std::size_t>(fetch_bytes / batch.size(), 1);
+  const std::uint64_t per_fetch = std::max<std::size_t>(fetch_bytes / batch_bytes, 1);
   RocksDb db(directory, options_for_one_log(log_bytes));
   std::uint64_t end = 0;
   if (kind != "tailing") {
-    end = (log_bytes + batch.size() - 1) / batch.size();
-    db.commit(0, static_cast<int>(end), batch);
+    end = (log_bytes + batch_bytes - 1) / batch_bytes;
+    db.commit(0, static_cast<int>(end), batches);
     db.flush();
   }
   if (kind == "cached") db.read(0, end);
@@ -111,7 +112,7 @@ void measure_rocksdb_fetches(const baseline::Arguments& arguments) {
   const std::int64_t run_ms = arguments.number("ms", 1000);
   const std::int64_t end_ns = baseline::now_ns() + run_ms * 1'000'000;
   do {
-    if (kind == "tailing") db.commit(end++, 1, batch);
+    if (kind == "tailing") db.commit(end++, 1, batches);
     if (kind == "cold") {
       evict_tables(directory);
       reader.emplace(db, kind, fetch_bytes);  // an iterator does not read ahead after a seek back

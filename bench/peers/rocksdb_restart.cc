@@ -7,6 +7,7 @@
 #include <random>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "bench/baseline/group_load.h"
@@ -34,10 +35,10 @@ rocksdb_options_t* options_for_restart() {
 class RocksDbLogs {
  public:
   /// Takes ownership of `options`.
-  RocksDbLogs(const std::string& directory, const baseline::GroupLoad& load,
+  RocksDbLogs(const std::string& directory, const baseline::GroupLoad& load, RecordValues values,
               rocksdb_options_t* options)
       : db_(directory, options),
-        value_(static_cast<std::size_t>(load.bytes), 'x'),
+        values_(std::move(values)),
         end_offsets_(static_cast<std::size_t>(load.logs)) {
     db_.scan(kIndexLog, kIndexLog + 1, [&](std::string_view stored) {
       EndOffset end;
@@ -55,7 +56,7 @@ class RocksDbLogs {
   ~RocksDbLogs() { ONCELOG_LOADED(rocksdb_writebatch_destroy)(batch_); }
 
   void append(std::size_t log) {
-    put_in_log(batch_, log, end_offsets_[log]++, value_);
+    put_in_log(batch_, log, end_offsets_[log]++, values_.next());
     const EndOffset end{log, end_offsets_[log]};
     const std::uint64_t offset_in_index = log;
     put_in_log(batch_, kIndexLog, offset_in_index,
@@ -77,7 +78,7 @@ class RocksDbLogs {
  private:
   RocksDb db_;
   rocksdb_writebatch_t* batch_ = ONCELOG_LOADED(rocksdb_writebatch_create)();
-  std::string value_;
+  RecordValues values_;
   std::vector<std::uint64_t> end_offsets_;
 };
 
@@ -85,7 +86,7 @@ class RocksDbLogs {
 
 void crash_rocksdb(const baseline::Arguments& arguments) {
   const baseline::GroupLoad load(arguments);
-  RocksDbLogs logs(arguments.text("dir"), load, options_for_restart());
+  RocksDbLogs logs(arguments.text("dir"), load, RecordValues(load.bytes), options_for_restart());
   std::mt19937 random(1);
   const auto commit = [&](std::int64_t count) {
     for (std::int64_t i = 0; i < count; ++i)
@@ -102,8 +103,9 @@ void measure_rocksdb_restart(const baseline::Arguments& arguments) {
   rocksdb_options_t* const options = options_for_restart();
   // A compaction that the crash interrupted would start again at once, and compete for the disk.
   ONCELOG_LOADED(rocksdb_options_set_disable_auto_compactions)(options, 1);
+  const RecordValues values(load.bytes);
   const std::int64_t begin_ns = baseline::now_ns();
-  RocksDbLogs logs(arguments.text("dir"), load, options);
+  RocksDbLogs logs(arguments.text("dir"), load, values, options);
   const std::string found = logs.records_text();
   for (std::size_t log = 0; log < logs.size(); ++log)
     logs.append(log);

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <mutex>
 #include <random>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -37,12 +38,13 @@ class Sqlite final : public Engine {
     ONCELOG_LOADED(sqlite3_close)(db_);
   }
 
-  void commit(std::uint64_t first_key, int count, const std::string& value) override {
+  void commit(std::uint64_t first_key, int count, RecordValues& values) override {
     const std::lock_guard lock(mutex_);
     if (count > 1) run("BEGIN");
     for (int i = 0; i < count; ++i) {
       const auto key = static_cast<sqlite3_int64>(first_key) + i;
       check(ONCELOG_LOADED(sqlite3_bind_int64)(insert_, 1, key));
+      const std::string_view value = values.next();
       // A null destructor: the bytes stay as they are until the statement has run.
       check(ONCELOG_LOADED(sqlite3_bind_blob64)(insert_, 2, value.data(), value.size(), nullptr));
       run(insert_);
@@ -100,8 +102,8 @@ void measure_sqlite_job(const baseline::Arguments& arguments) {
   Sqlite db(arguments.text("dir"), keys > 0);
   db.run("PRAGMA locking_mode=EXCLUSIVE");
   db.run("CREATE TABLE output(value BLOB); CREATE TABLE position(id INTEGER PRIMARY KEY, next)");
-  db.commit(0, static_cast<int>(input_records),
-            std::string(static_cast<std::size_t>(arguments.number("record-bytes", 100)), 'x'));
+  RecordValues values(arguments.number("record-bytes", 100));
+  db.commit(0, static_cast<int>(input_records), values);
   sqlite3_stmt* const select = db.prepare("SELECT value FROM log WHERE key >= ? LIMIT ?");
   sqlite3_stmt* const insert = db.prepare("INSERT INTO output VALUES(?)");
   sqlite3_stmt* const save = db.prepare("REPLACE INTO position VALUES(1, ?)");

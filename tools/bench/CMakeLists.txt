@@ -28,6 +28,7 @@ add_library(oncelog_bench_base STATIC
   report/saved_report.cc
   report/series.cc
   report/tail_text.cc
+  report/verdict.cc
   report/workload.cc
   stalls/attribution.cc
   stalls/control_groups.cc
@@ -39,10 +40,11 @@ add_library(oncelog_bench_base STATIC
   workloads/append_load.cc
   workloads/append_work.cc
   workloads/bare_device.cc
+  workloads/batch_cycle.cc
   workloads/crashed_logs.cc
   workloads/fetch_caller.cc
   workloads/mixed_load.cc)
-target_link_libraries(oncelog_bench_base PUBLIC oncelog_cli_base oncelog_html)
+target_link_libraries(oncelog_bench_base PUBLIC oncelog_cli_base oncelog_html oncelog_mounts)
 oncelog_use_precompiled(oncelog_tools_headers oncelog_bench_base)
 
 add_executable(oncelog_bench_mixed mixed_main.cc)
@@ -105,6 +107,7 @@ add_library(oncelog_bench_commands STATIC
   targets/targets_slow_disk.cc
   targets_command.cc
   txn_command.cc
+  values_command.cc
   workloads/broker_callers.cc
   workloads/broker_topic.cc
   workloads/broker_versions.cc
@@ -118,7 +121,8 @@ add_library(oncelog_bench_commands STATIC
   workloads/journal_progress.cc
   workloads/keyed_log.cc
   workloads/many_logs.cc
-  workloads/timed_fetches.cc)
+  workloads/timed_fetches.cc
+  workloads/value_lines.cc)
 
 pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
 if(oncelog_fuse_FOUND)

@@ -17,6 +17,7 @@ void add_bench(Cli& cli) {
   add_bench_disk(bench);
   add_bench_report(bench);
   add_bench_slow_disk(bench);
+  add_bench_values(bench);
   bench.heading("Other workloads and comparisons");
   add_bench_mixed(bench);
   add_bench_txn(bench);

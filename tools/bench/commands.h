@@ -18,5 +18,6 @@ void add_bench_targets(Command& bench);
 void add_bench_broker(Command& bench);
 void add_bench_e2e(Command& bench);
 void add_bench_report(Command& bench);
+void add_bench_values(Command& bench);
 
 }  // namespace oncelog::tools

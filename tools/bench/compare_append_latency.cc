@@ -1,4 +1,4 @@
-// Runs one schedule on the bare device, oncelog, RocksDB and SQLite, and prints one table.
+// Runs one schedule on the bare device, oncelog, RocksDB and SQLite, and reports one table.
 #include "tools/bench/compare_append_latency.h"
 
 #include <algorithm>
@@ -85,13 +85,42 @@ const char* strategy_name_of(const AppendWork& work) {
   return work.commit == CommitStrategy::kPerLog ? kPerLogStrategy : kJournalStrategy;
 }
 
-void print_rate_engines(const std::vector<RateRow>& engines,
-                        const AppendLatencyComparison& comparison) {
+/// The figures of `engine` by which `contests_of` compares runs at a fixed rate.
+Series series_at_rate(const RateRow& engine, const AppendLatencyComparison& comparison) {
+  const LoadTimes& times = comparison.times;
+  const auto points_of = [&](RoundFigures::Figure figure) {
+    Points points;
+    for (const double value : engine.figures.sorted(figure))
+      points.emplace_back(0, value);
+    return points;
+  };
+  Series series{.name = engine.name,
+                .rate = times.rate,
+                .overloaded_rounds = fell_behind(engine, times) ? 1 : 0};
+  series.round_per_second = points_of(&RunFigures::per_second);
+  for (const auto& [percentile, figure] :
+       {std::pair(kP50, &RunFigures::p50_us), std::pair(kP99, &RunFigures::p99_us)}) {
+    if (std::cmp_greater_equal(times.rate * times.run_ms / 1000,
+                               kPercentiles[percentile].samples_min))
+      series.round_percentiles[percentile] = points_of(figure);
+  }
+  return series;
+}
+
+Report rate_engines_report(const std::vector<RateRow>& engines,
+                           const AppendLatencyComparison& comparison) {
   const LoadTimes& times = comparison.times;
   const AppendWork& work = comparison.work;
-  print_line("{} durable appends of {} x {} bytes per second, for {}; {}", times.rate, work.records,
-             work.record_bytes, times_text(times), rounds_caption(comparison.rounds));
-  Table table;
+  Report report;
+  report.environment = Environment::of_directory(comparison.directory);
+  report.options = {
+      {"workload", text("{} durable appends of {} x {} bytes per second, for {}", times.rate,
+                        work.records, work.record_bytes, times_text(times))},
+      {"oncelog", text("commit strategy: {}; logs: {}", strategy_name_of(work), work.partitions)},
+      {"figures", rounds_caption(comparison.rounds)}};
+  std::vector<Series> series;
+  series.reserve(engines.size());
+  Table& table = report.tables.emplace_back();
   table.push_back({"", "completed/s", "50 %, µs", "99 %, µs"});
   const double samples = static_cast<double>(times.rate * times.run_ms) / 1000;
   for (const RateRow& engine : engines) {
@@ -99,9 +128,10 @@ void print_rate_engines(const std::vector<RateRow>& engines,
                      engine.figures.cell(&RunFigures::per_second, 0),
                      engine.figures.latency_cell(&RunFigures::p50_us, kP50, samples),
                      engine.figures.latency_cell(&RunFigures::p99_us, kP99, samples)});
+    series.push_back(series_at_rate(engine, comparison));
   }
-  print_table(table);
-  print_line("oncelog's commit strategy: {}; logs: {}", strategy_name_of(work), work.partitions);
+  report.contests = contests_of(series);
+  return report;
 }
 
 Json rate_engines_json(const std::vector<RateRow>& engines,
@@ -145,7 +175,7 @@ Status check_rate_comparison(const AppendLatencyComparison& comparison) {
 
 }  // namespace
 
-Status compare_append_latency(const AppendLatencyComparison& comparison) {
+Result<LoadOutput> compare_append_latency(const AppendLatencyComparison& comparison) {
   ONCELOG_TRY(check_rate_comparison(comparison));
   std::vector<RateEngine> engines{{kBareDeviceName, device_at_rate}, {"oncelog", oncelog_at_rate}};
   std::vector<std::string> missing;
@@ -157,8 +187,7 @@ Status compare_append_latency(const AppendLatencyComparison& comparison) {
     }
   }
   const auto run = [&](std::size_t index, std::size_t round) {
-    const Progress progress(
-        text("{}, round {} of {}", engines[index].name, round + 1, comparison.rounds));
+    const Progress progress(round_label(engines[index].name, round, comparison.rounds));
     return engines[index].run(comparison);
   };
   ONCELOG_TRY_ASSIGN(const auto runs,
@@ -168,18 +197,9 @@ Status compare_append_latency(const AppendLatencyComparison& comparison) {
   for (std::size_t i = 0; i < engines.size(); ++i)
     rows.push_back({engines[i].name, RoundFigures(runs[i])});
 
-  const auto environment = Environment::of_directory(comparison.directory);
-  if (comparison.json) {
-    Json summary = rate_engines_json(rows, comparison);
-    summary.set("missing", Json::array_of(missing));
-    print_line("{}", to_text(environment.added_to(std::move(summary))));
-    return {};
-  }
-  environment.print();
-  print_rate_engines(rows, comparison);
-  for (const std::string& line : missing)
-    print_line("{}", line);
-  return {};
+  LoadOutput output{rate_engines_report(rows, comparison), rate_engines_json(rows, comparison)};
+  output.add_missing(missing);
+  return output;
 }
 
 }  // namespace oncelog::tools::bench

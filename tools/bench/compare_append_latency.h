@@ -7,6 +7,7 @@
 #include "oncelog/result.h"
 
 #include "tools/bench/measure/load.h"
+#include "tools/bench/report/load_arguments.h"
 #include "tools/bench/workloads/append_work.h"
 
 namespace oncelog::tools::bench {
@@ -16,13 +17,12 @@ struct AppendLatencyComparison {
   LoadTimes times;  ///< of an open loop
   std::int64_t rounds = 1;
   std::string directory;
-  bool json = false;
 };
 
-/// Runs the engines interleaved, and prints their medians.
+/// Runs the engines interleaved, and reports their medians.
 /// Errors:
 /// - kInvalidArgument: a run would have too many appends, or a batch is too large.
 /// - those of the engines.
-Status compare_append_latency(const AppendLatencyComparison& comparison);
+Result<LoadOutput> compare_append_latency(const AppendLatencyComparison& comparison);
 
 }  // namespace oncelog::tools::bench

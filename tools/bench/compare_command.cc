@@ -20,6 +20,7 @@
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/peers/kafka_peer.h"
 #include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/report/round_figures.h"
 #include "tools/bench/workloads/append_load.h"
@@ -59,7 +60,7 @@ struct CompareArguments {
   std::int64_t run_ms = 1000;
   std::int64_t rounds = 5;
   std::string directory = bench::default_directory();
-  bool json = false;
+  bench::LoadArguments output;  ///< only its --json and --html
   std::string workload;
   std::int64_t log_mib = 256;
   std::string kafka_class_path;
@@ -80,6 +81,8 @@ struct CompareArguments {
 
 using bench::RoundFigures;
 using bench::RunFigures;
+
+constexpr const char* kRawLogName = "raw log";
 
 struct Contender {
   std::string name;
@@ -118,10 +121,10 @@ Result<RunFigures> run_oncelog(const std::string& directory, const CompareArgume
 
 Result<RunFigures> run_kafka(bench::KafkaPeer& kafka, const std::string& directory,
                              const CompareArguments& arguments) {
-  ONCELOG_TRY_ASSIGN(const Json output,
-                     kafka.run(text("{} {} {} {} {} {} {}", arguments.workload, arguments.threads,
-                                    arguments.records, arguments.record_bytes, arguments.run_ms,
-                                    arguments.log_mib << 20, directory)));
+  ONCELOG_TRY_ASSIGN(
+      const Json output,
+      kafka.run(text("{} {} {} {} {} {}", arguments.workload, arguments.threads, arguments.records,
+                     arguments.run_ms, arguments.log_mib << 20, directory)));
   return bench::figures_in(output);
 }
 
@@ -177,7 +180,7 @@ std::vector<Contender> contenders(const CompareArguments& arguments,
                    return run_oncelog(directory, arguments);
                  }});
   if (!arguments.is_durable_append()) return all;
-  all.insert(all.begin(), {"raw log", [&arguments](const std::string& directory) {
+  all.insert(all.begin(), {kRawLogName, [&arguments](const std::string& directory) {
                              const std::int64_t bytes = arguments.record_bytes * arguments.records;
                              return run_other(bench::kBaselineProgram,
                                               {"append-threads", "--file", directory + "/../raw",
@@ -224,14 +227,16 @@ Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
   if (arguments.kafka_class_path.empty()) {
     if (!arguments.is_job()) result.missing.emplace_back(bench::kKafkaIsMissing);
   } else {
-    ONCELOG_TRY_ASSIGN(kafka, bench::KafkaPeer::start(arguments.kafka_class_path, scratch.path()));
+    ONCELOG_TRY_ASSIGN(kafka, bench::KafkaPeer::start(arguments.kafka_class_path, scratch.path(),
+                                                      arguments.record_bytes));
     ONCELOG_TRY(warm_up_kafka(*kafka, scratch.path(), arguments));
     result.kafka_version = kafka->version();
     all.push_back({"Kafka", [&](const std::string& directory) {
                      return run_kafka(*kafka, directory, arguments);
                    }});
   }
-  const auto run = [&](std::size_t index, std::size_t /*round*/) -> Result<RunFigures> {
+  const auto run = [&](std::size_t index, std::size_t round) -> Result<RunFigures> {
+    const Progress progress(bench::round_label(all[index].name, round, arguments.rounds));
     ONCELOG_TRY_ASSIGN(const TemporaryDirectory own,
                        TemporaryDirectory::make_in(scratch.path(), "run"));
     return all[index].run(own.path());
@@ -243,30 +248,42 @@ Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
   return result;
 }
 
-/// Prints the line that describes the workload, and returns the header of its table.
-std::vector<std::string> introduce_engines(const CompareArguments& arguments) {
-  const std::string rounds = bench::rounds_caption(arguments.rounds);
+std::string engines_workload(const CompareArguments& arguments) {
   if (arguments.reads()) {
-    print_line("{} of {} MiB in batches of {} x {} bytes; {}", arguments.workload,
-               arguments.log_mib, arguments.records, arguments.record_bytes, rounds);
-    return {"", "MB/s", "of oncelog"};
+    return text("{} of {} MiB in batches of {} x {} bytes", arguments.workload, arguments.log_mib,
+                arguments.records, arguments.record_bytes);
   }
   if (arguments.is_job()) {
-    print_line("each transaction copies {} x {} bytes of {} MiB and stores its position; {}",
-               arguments.records, arguments.record_bytes, arguments.log_mib, rounds);
-    return {"", "records/s", "of oncelog", "50 %, µs", "99 %, µs"};
+    return text("each transaction copies {} x {} bytes of {} MiB and stores its position",
+                arguments.records, arguments.record_bytes, arguments.log_mib);
   }
-  const bool durable = arguments.is_durable_append();
-  print_line("{} threads, each commits {} x {} bytes {} and waits; {}", arguments.threads,
-             arguments.records, arguments.record_bytes, durable ? "durably" : "to the page cache",
-             rounds);
-  return {"", "commits/s", durable ? "of raw log" : "of oncelog", "50 %, µs", "99 %, µs"};
+  return text("{} threads, each commits {} x {} bytes {} and waits", arguments.threads,
+              arguments.records, arguments.record_bytes,
+              arguments.is_durable_append() ? "durably" : "to the page cache");
 }
 
-void print_engines(const EngineComparison& result, const CompareArguments& arguments) {
-  bench::Table table;
-  table.push_back(introduce_engines(arguments));
+bench::SideRole role_of_engine(const std::string& name) {
+  if (name == kRawLogName) return bench::SideRole::kBaseline;
+  return name == "oncelog" ? bench::SideRole::kOwn : bench::SideRole::kPeer;
+}
+
+bench::Report engines_report(const EngineComparison& result, const CompareArguments& arguments) {
+  bench::Report report;
+  report.environment = bench::Environment::of_directory(arguments.directory);
+  report.options = {{"workload", engines_workload(arguments)},
+                    {"oncelog", text("commit strategy: {}", arguments.commit)},
+                    {"figures", bench::rounds_caption(arguments.rounds)}};
+  if (!result.kafka_version.empty())
+    report.options.emplace_back("Kafka version", result.kafka_version);
+  const char* const rate = arguments.reads()    ? "MB/s"
+                           : arguments.is_job() ? "records/s"
+                                                : "commits/s";
+  bench::Contest& contest = report.contests.emplace_back(bench::Contest{"", rate});
+  bench::Table& table = report.tables.emplace_back();
+  table.push_back({"", rate, "of " + result.engines.front().first});
+  if (!arguments.reads()) table.front().insert(table.front().end(), {"50 %, µs", "99 %, µs"});
   for (const auto& [name, figures] : result.engines) {
+    contest.sides.push_back({name, role_of_engine(name), figures.sorted(&RunFigures::per_second)});
     table.push_back({name, figures.cell(&RunFigures::per_second, 0),
                      result.ratios(figures).cell(&RunFigures::per_second, 2)});
     if (arguments.reads()) continue;
@@ -276,15 +293,12 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
     table.back().push_back(figures.latency_cell(&RunFigures::p50_us, bench::kP50, samples));
     table.back().push_back(figures.latency_cell(&RunFigures::p99_us, bench::kP99, samples));
   }
-  bench::print_table(table);
   if (arguments.keys > 0) {
-    print_line("each record also raises one of {} counts, which oncelog restores in {} ms",
-               arguments.keys, result.engines.front().second.cell(&RunFigures::read_ms, 0));
+    report.notes.push_back(
+        text("each record also raises one of {} counts, which oncelog restores in {} ms",
+             arguments.keys, result.engines.front().second.cell(&RunFigures::read_ms, 0)));
   }
-  print_line("oncelog's commit strategy: {}", arguments.commit);
-  if (!result.kafka_version.empty()) print_line("Kafka version: {}", result.kafka_version);
-  for (const std::string& line : result.missing)
-    print_line("{}", line);
+  return report;
 }
 
 Json engines_json(const EngineComparison& result, const CompareArguments& arguments) {
@@ -306,8 +320,7 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
                                {"record_bytes", arguments.record_bytes},
                                {"records", arguments.records},
                                {"rounds", arguments.rounds},
-                               {"engines", std::move(rows)},
-                               {"missing", Json::array_of(result.missing)}});
+                               {"engines", std::move(rows)}});
   if (arguments.reads() || arguments.is_job()) summary.set("log_mib", arguments.log_mib);
   if (arguments.keys > 0) {
     summary.set("keys", arguments.keys);
@@ -317,7 +330,7 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
   return summary;
 }
 
-Status run_many_logs(const CompareArguments& arguments) {
+Result<bench::LoadOutput> run_many_logs(const CompareArguments& arguments) {
   if (arguments.threads != 1 || !arguments.kafka_class_path.empty() ||
       arguments.commit != bench::kJournalStrategy) {
     return make_error(ErrorCode::kInvalidArgument,
@@ -351,11 +364,10 @@ Status run_many_logs(const CompareArguments& arguments) {
   comparison.only = given.only;
   comparison.raft_engine = given.raft_engine;
   comparison.directory = arguments.directory;
-  comparison.json = arguments.json;
   return bench::compare_many_logs(comparison);
 }
 
-Status run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
+Result<bench::LoadOutput> run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
   if (!arguments.is_durable_append() || arguments.threads != 1 ||
       arguments.many_logs.any_but_logs() || !arguments.kafka_class_path.empty()) {
     return make_error(ErrorCode::kInvalidArgument,
@@ -369,29 +381,27 @@ Status run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
                 .commit = bench::strategy_named(arguments.commit)},
        .times = {rate, arguments.warm_up_ms, arguments.given_run_ms.value_or(5000)},
        .rounds = arguments.given_rounds.value_or(3),
-       .directory = arguments.directory,
-       .json = arguments.json});
+       .directory = arguments.directory});
 }
 
-Status run_restarts(const CompareArguments& arguments) {
+Result<bench::LoadOutput> run_restarts(const CompareArguments& arguments) {
   if (arguments.threads != 1 || arguments.records != 1 || arguments.record_bytes != 1024 ||
       arguments.given_log_mib || arguments.many_logs.any_but_logs() ||
       !arguments.kafka_class_path.empty() || arguments.commit != bench::kJournalStrategy) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "the restart workload takes only --logs, --ms, --rounds and --json");
+                      "the restart workload takes only --logs, --ms, --rounds, --json and --html");
   }
   return bench::compare_restart({.logs = arguments.many_logs.logs.value_or(1024),
                                  .fill_ms = arguments.given_run_ms.value_or(30'000),
-                                 .rounds = arguments.given_rounds.value_or(3),
-                                 .json = arguments.json});
+                                 .rounds = arguments.given_rounds.value_or(3)});
 }
 
-Status run_event_streams(const CompareArguments& arguments) {
+Result<bench::LoadOutput> run_event_streams(const CompareArguments& arguments) {
   if (arguments.threads != 1 || arguments.records != 1 || arguments.given_log_mib ||
       arguments.many_logs.any_but_counts() || !arguments.kafka_class_path.empty()) {
     return make_error(ErrorCode::kInvalidArgument,
                       "the event-store workload takes only --logs, --in-flight, --record-bytes, "
-                      "--ms, --rounds, --commit, --dir and --json");
+                      "--ms, --rounds, --commit, --dir, --json and --html");
   }
   const bench::EventStoreWork defaults;
   return bench::compare_event_store(
@@ -401,61 +411,55 @@ Status run_event_streams(const CompareArguments& arguments) {
                 .run_ms = arguments.given_run_ms.value_or(defaults.run_ms)},
        .commit = arguments.commit,
        .rounds = arguments.given_rounds.value_or(3),
-       .directory = arguments.directory,
-       .json = arguments.json});
+       .directory = arguments.directory});
 }
 
-int run_compare(CompareArguments& arguments) {
+Result<bench::LoadOutput> measure_comparison(CompareArguments& arguments) {
   arguments.record_bytes = arguments.given_record_bytes.value_or(arguments.record_bytes);
   if (arguments.keys > 0 && !arguments.is_job())
-    return fail(make_error(ErrorCode::kInvalidArgument, "--keys needs --workload job"));
+    return make_error(ErrorCode::kInvalidArgument, "--keys needs --workload job");
   if (arguments.is_job()) arguments.log_mib = bench::CopyJob().input_mib;
   arguments.log_mib = arguments.given_log_mib.value_or(arguments.log_mib);
   if (arguments.given_log_mib &&
       (arguments.workload.ends_with("append") || arguments.workload == "many-logs"))
     print_error(text("warning: the {} workload ignores --log-mib", arguments.workload));
-  if (arguments.rate || arguments.workload == "many-logs") {
-    const Status compared =
-        arguments.rate ? run_at_rate(arguments, *arguments.rate) : run_many_logs(arguments);
-    return compared.ok() ? kExitFine : fail(compared.error());
-  }
-  if (arguments.workload == "restart" || arguments.workload == "event-store") {
-    const Status compared =
-        arguments.workload == "restart" ? run_restarts(arguments) : run_event_streams(arguments);
-    return compared.ok() ? kExitFine : fail(compared.error());
-  }
+  if (arguments.rate) return run_at_rate(arguments, *arguments.rate);
+  if (arguments.workload == "many-logs") return run_many_logs(arguments);
+  if (arguments.workload == "restart") return run_restarts(arguments);
+  if (arguments.workload == "event-store") return run_event_streams(arguments);
   if (arguments.many_logs.any()) {
-    return fail(make_error(ErrorCode::kInvalidArgument,
-                           "--logs, --in-flight, --journal-mib, --warm-up-mib, --cache-mib, "
-                           "--cold-read, --only and --raft-engine need --workload many-logs"));
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--logs, --in-flight, --journal-mib, --warm-up-mib, --cache-mib, "
+                      "--cold-read, --only and --raft-engine need --workload many-logs");
   }
   arguments.run_ms = arguments.given_run_ms.value_or(arguments.run_ms);
   arguments.rounds = arguments.given_rounds.value_or(arguments.rounds);
   if (!arguments.workload.ends_with("append") && arguments.threads != 1) {
-    return fail(make_error(ErrorCode::kInvalidArgument,
-                           text("--threads {}: the {} workload uses one thread", arguments.threads,
-                                arguments.workload)));
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("--threads {}: the {} workload uses one thread", arguments.threads,
+                           arguments.workload));
   }
   if (arguments.workload == "fetch-latency") {
-    const Status compared = bench::compare_fetch_latency(
+    return bench::compare_fetch_latency(
         {.work = {arguments.shape(), arguments.run_ms, bench::strategy_named(arguments.commit)},
          .rounds = arguments.rounds,
          .kafka_class_path = arguments.kafka_class_path,
          .warm_up_ms = arguments.warm_up_ms,
-         .directory = arguments.directory,
-         .json = arguments.json});
-    return compared.ok() ? kExitFine : fail(compared.error());
+         .directory = arguments.directory});
   }
-  const Result<EngineComparison> result = compare_engines(arguments);
-  if (!result.ok()) return fail(result.error());
-  const auto environment = bench::Environment::of_directory(arguments.directory);
-  if (arguments.json) {
-    print_line("{}", to_text(environment.added_to(engines_json(*result, arguments))));
-  } else {
-    environment.print();
-    print_engines(*result, arguments);
-  }
-  return kExitFine;
+  ONCELOG_TRY_ASSIGN(const EngineComparison result, compare_engines(arguments));
+  bench::LoadOutput output{engines_report(result, arguments), engines_json(result, arguments)};
+  output.add_missing(result.missing);
+  return output;
+}
+
+int run_compare(CompareArguments& arguments) {
+  Result<bench::LoadOutput> output = measure_comparison(arguments);
+  if (!output.ok()) return fail(output.error());
+  bench::Report& report = output->report;
+  report.title = text("oncelog bench compare --workload {}", arguments.workload);
+  const int code = bench::give_report(*output, arguments.output);
+  return report.error.empty() ? code : fail(make_error(ErrorCode::kIo, report.error));
 }
 
 constexpr const char* kCompareDescription =
@@ -464,6 +468,7 @@ constexpr const char* kCompareDescription =
     "RocksDB (synced writes) and SQLite (WAL, synchronous=FULL) run if their libraries\n"
     "are installed. Kafka (flush.messages=1 for durable appends) runs\n"
     "with --kafka-classpath. Runs are interleaved, and each median has its range.\n"
+    "The report begins with the winner of oncelog and its best opponent.\n"
     "A ratio is the median of the ratios within each round.\n"
     "The many-logs workload makes durable appends to random logs from one event loop.\n"
     "It runs both commit strategies, one bare journal write and flush per group (the\n"
@@ -544,7 +549,9 @@ void add_bench_compare(Command& bench) {
       .text("--raft-engine", many_logs.raft_engine,
             "many-logs: path of oncelog-raft-engine (default: next to oncelog, or in PATH)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
-      .flag("--json", arguments->json, "print a JSON object")
+      .flag("--json", arguments->output.json, "print a JSON object")
+      .text("--html", arguments->output.html_path,
+            "write an HTML report with a chart of each figure")
       .action([arguments] { return run_compare(*arguments); });
 }
 

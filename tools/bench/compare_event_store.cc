@@ -1,4 +1,4 @@
-// Runs the event-store workload on each engine, and prints one table.
+// Runs the event-store workload on each engine, and reports one table.
 #include "tools/bench/compare_event_store.h"
 
 #include <functional>
@@ -64,7 +64,8 @@ RoundFigures rounds_of_operation(const std::vector<EventStoreRun>& runs, std::si
 /// The first engine is the base of the ratios.
 Result<EventResults> measure_event_engines(const std::vector<EventEngine>& engines,
                                            const std::string& scratch, std::int64_t rounds) {
-  const auto run = [&](std::size_t index, std::size_t /*round*/) -> Result<EventStoreRun> {
+  const auto run = [&](std::size_t index, std::size_t round) -> Result<EventStoreRun> {
+    const Progress progress(round_label(engines[index].name, round, rounds));
     ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(scratch, "run"));
     ONCELOG_TRY(sync_file_system(own.path()));
     return engines[index].run(own.path());
@@ -88,21 +89,26 @@ Result<EventResults> measure_event_engines(const std::vector<EventEngine>& engin
   return results;
 }
 
-void print_event_method(const EventStoreComparison& comparison) {
+Facts event_method(const EventStoreComparison& comparison) {
   const EventStoreWork& work = comparison.work;
-  print_line("{} streams, {} callers, durable events of {} bytes; {}", work.streams, work.callers,
-             work.event_bytes, rounds_caption(comparison.rounds));
-  print_line("create: each stream with its first event; the other operations run for {} ms each",
-             work.run_ms);
-  print_line(
-      "append: with an expected version; atomic: to two streams; read: the last {} events; trim: "
-      "an append that keeps the last {}",
-      kEventsRead, kEventsKept);
-  print_line("oncelog's commit strategy: {}", comparison.commit);
+  return {
+      {"workload", text("{} streams, {} callers, durable events of {} bytes", work.streams,
+                        work.callers, work.event_bytes)},
+      {"create", text("each stream with its first event; the other operations run for {} ms each",
+                      work.run_ms)},
+      {"append", "with an expected version"},
+      {"atomic", "to two streams"},
+      {"read", text("the last {} events", kEventsRead)},
+      {"trim", text("an append that keeps the last {}", kEventsKept)},
+      {"oncelog", text("commit strategy: {}", comparison.commit)},
+      {"figures", rounds_caption(comparison.rounds)}};
 }
 
-void print_event_results(const EventResults& results) {
-  Table table;
+Report event_report(const EventResults& results, const EventStoreComparison& comparison) {
+  Report report;
+  report.environment = Environment::of_directory(comparison.directory);
+  report.options = event_method(comparison);
+  Table& table = report.tables.emplace_back();
   table.push_back({"", "operations/s", "of oncelog", "p50, µs", "p99, µs"});
   for (const auto& [operation, engine, figures, of_oncelog] : results.rows) {
     const double samples = figures.median_of(&RunFigures::operations);
@@ -110,11 +116,16 @@ void print_event_results(const EventResults& results) {
                      of_oncelog.cell(&RunFigures::per_second, 2),
                      figures.latency_cell(&RunFigures::p50_us, kP50, samples),
                      figures.latency_cell(&RunFigures::p99_us, kP99, samples)});
+    if (report.contests.empty() || report.contests.back().condition != operation)
+      report.contests.push_back({operation, "operations/s"});
+    report.contests.back().sides.push_back(
+        {engine, SideRole::kPeer, figures.sorted(&RunFigures::per_second)});
   }
-  print_table(table);
-  print_line("A dash marks a percentile with too few samples; raise --ms, or --logs for create.");
+  report.notes = {
+      "A dash marks a percentile with too few samples; raise --ms, or --logs for create."};
   for (const auto& [engine, events] : results.verified_events)
-    print_line("{}: verified {} events after reopening", engine, events);
+    report.notes.push_back(text("{}: verified {} events after reopening", engine, events));
+  return report;
 }
 
 Json event_results_json(const EventResults& results, const EventStoreComparison& comparison) {
@@ -147,7 +158,7 @@ Json event_results_json(const EventResults& results, const EventStoreComparison&
 
 }  // namespace
 
-Status compare_event_store(const EventStoreComparison& comparison) {
+Result<LoadOutput> compare_event_store(const EventStoreComparison& comparison) {
   const EventStoreWork& work = comparison.work;
   if (const std::optional<std::string> problem = event_work_problem(work))
     return make_error(ErrorCode::kInvalidArgument, *problem);
@@ -165,23 +176,11 @@ Status compare_event_store(const EventStoreComparison& comparison) {
   } else {
     missing.push_back(present.error().message);
   }
-  const auto environment = Environment::of_directory(comparison.directory);
-  if (!comparison.json) {
-    environment.print();
-    print_event_method(comparison);
-    for (const std::string& line : missing)
-      print_line("{}", line);
-  }
   ONCELOG_TRY_ASSIGN(const EventResults results,
                      measure_event_engines(engines, scratch.path(), comparison.rounds));
-  if (!comparison.json) {
-    print_event_results(results);
-    return {};
-  }
-  Json summary = event_results_json(results, comparison);
-  summary.set("missing", Json::array_of(missing));
-  print_line("{}", to_text(environment.added_to(std::move(summary))));
-  return {};
+  LoadOutput output{event_report(results, comparison), event_results_json(results, comparison)};
+  output.add_missing(missing);
+  return output;
 }
 
 }  // namespace oncelog::tools::bench

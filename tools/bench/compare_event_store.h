@@ -6,6 +6,7 @@
 
 #include "oncelog/result.h"
 
+#include "tools/bench/report/load_arguments.h"
 #include "tools/bench/workloads/event_script.h"
 
 namespace oncelog::tools::bench {
@@ -15,10 +16,9 @@ struct EventStoreComparison {
   std::string commit;  ///< as in --commit
   std::int64_t rounds = 3;
   std::string directory;
-  bool json = false;
 };
 
-/// Runs the engines interleaved, and prints the medians and ranges of each operation.
-Status compare_event_store(const EventStoreComparison& comparison);
+/// Runs the engines interleaved, and reports the medians and ranges of each operation.
+Result<LoadOutput> compare_event_store(const EventStoreComparison& comparison);
 
 }  // namespace oncelog::tools::bench

@@ -1,4 +1,4 @@
-// Runs each kind of fetch on the engines that have it, and prints one table.
+// Runs each kind of fetch on the engines that have it, and reports one table.
 #include "tools/bench/compare_fetch_latency.h"
 
 #include <algorithm>
@@ -19,6 +19,7 @@
 namespace oncelog::tools::bench {
 namespace {
 
+constexpr const char* kOwnFetchEngine = "oncelog";
 constexpr std::array kFetchKinds{FetchKind::kTailing, FetchKind::kCached, FetchKind::kCold,
                                  FetchKind::kCommitted};
 
@@ -47,10 +48,11 @@ struct FetchRow {
 
 Result<RunFigures> time_rocksdb_fetches(const std::string& directory, const TimedFetches& work,
                                         FetchKind kind) {
+  RecordValues values(work.shape.value_bytes);
   ONCELOG_TRY_ASSIGN(
       const Json output,
       run_program(kPeersProgram, {"rocksdb-fetches", "--dir", directory, "--kind", fetch_name(kind),
-                                  "--bytes", text("{}", batch_of_shape(work.shape).size()),
+                                  "--bytes", text("{}", batch_of_shape(work.shape, values).size()),
                                   "--log-bytes", text("{}", work.shape.bytes), "--fetch-bytes",
                                   text("{}", kTimedFetchBytes), "--ms", text("{}", work.run_ms)}));
   return figures_in(output);
@@ -61,10 +63,9 @@ FetchEngine kafka_fetches(KafkaPeer& kafka) {
           [&kafka](const std::string& directory, const TimedFetches& work,
                    FetchKind kind) -> Result<RunFigures> {
             const FillShape& shape = work.shape;
-            ONCELOG_TRY_ASSIGN(
-                const Json output,
-                kafka.run(text("{} 1 {} {} {} {} {}", fetch_name(kind), shape.records,
-                               shape.value_bytes, work.run_ms, shape.bytes, directory)));
+            ONCELOG_TRY_ASSIGN(const Json output,
+                               kafka.run(text("{} 1 {} {} {} {}", fetch_name(kind), shape.records,
+                                              work.run_ms, shape.bytes, directory)));
             return figures_in(output);
           }};
 }
@@ -93,7 +94,10 @@ Result<std::vector<FetchRow>> measure_fetch_rows(const std::vector<FetchEngine>&
     std::vector<FetchEngine> engines = all;
     if (kind == FetchKind::kCommitted)
       std::erase_if(engines, [](const FetchEngine& one) { return !one.stores_aborted_records; });
-    const auto run = [&](std::size_t index, std::size_t /*round*/) {
+    const auto run = [&](std::size_t index, std::size_t round) {
+      const Progress progress(
+          round_label(text("{} fetches of {}", fetch_name(kind), engines[index].name), round,
+                      comparison.rounds));
       return engines[index].run(scratch, comparison.work, kind);
     };
     ONCELOG_TRY_ASSIGN(const auto runs,
@@ -104,12 +108,18 @@ Result<std::vector<FetchRow>> measure_fetch_rows(const std::vector<FetchEngine>&
   return rows;
 }
 
-void print_fetch_rows(const std::vector<FetchRow>& rows, const FetchLatencyComparison& comparison) {
+Report fetch_rows_report(const std::vector<FetchRow>& rows,
+                         const FetchLatencyComparison& comparison) {
   const FillShape& shape = comparison.work.shape;
-  print_line("fetches of {} KiB from {} MiB in batches of {} x {} bytes; {}",
-             kTimedFetchBytes >> 10, shape.bytes >> 20, shape.records, shape.value_bytes,
-             rounds_caption(comparison.rounds));
-  Table table;
+  Report report;
+  report.environment = Environment::of_directory(comparison.directory);
+  report.options = {{"workload", text("fetches of {} KiB from {} MiB in batches of {} x {} bytes",
+                                      kTimedFetchBytes >> 10, shape.bytes >> 20, shape.records,
+                                      shape.value_bytes)},
+                    {"figures", rounds_caption(comparison.rounds)}};
+  for (const FetchKind kind : kFetchKinds)
+    report.contests.push_back({fetch_name(kind) + " fetch", "p50 latency", true});
+  Table& table = report.tables.emplace_back();
   table.push_back({"", "50 %, µs", "99 %, µs", "bytes returned", "device bytes"});
   for (const auto& [kind, engine, figures] : rows) {
     const double samples = figures.median_of(&RunFigures::per_second) *
@@ -119,9 +129,13 @@ void print_fetch_rows(const std::vector<FetchRow>& rows, const FetchLatencyCompa
                      figures.latency_cell(&RunFigures::p99_us, kP99, samples),
                      figures.cell(&RunFigures::read_bytes, 0),
                      figures.cell(&RunFigures::read_device_bytes, 0)});
+    if (samples < static_cast<double>(kPercentiles[kP50].samples_min)) continue;
+    report.contests.at(static_cast<std::size_t>(kind))
+        .sides.push_back({engine, engine == kOwnFetchEngine ? SideRole::kOwn : SideRole::kPeer,
+                          figures.sorted(&RunFigures::p50_us)});
   }
-  print_table(table);
-  print_line("A dash marks a percentile with too few samples; raise --ms.");
+  report.notes = {"A dash marks a percentile with too few samples; raise --ms."};
+  return report;
 }
 
 Json fetch_rows_json(const std::vector<FetchRow>& rows, const FetchLatencyComparison& comparison) {
@@ -145,7 +159,7 @@ Json fetch_rows_json(const std::vector<FetchRow>& rows, const FetchLatencyCompar
 
 }  // namespace
 
-Status compare_fetch_latency(const FetchLatencyComparison& comparison) {
+Result<LoadOutput> compare_fetch_latency(const FetchLatencyComparison& comparison) {
   const FillShape& shape = comparison.work.shape;
   if (shape.records * shape.value_bytes > kTimedFetchBytes) {
     return make_error(
@@ -155,7 +169,7 @@ Status compare_fetch_latency(const FetchLatencyComparison& comparison) {
   }
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory scratch,
                      TemporaryDirectory::make_in(comparison.directory, "oncelog-bench"));
-  std::vector<FetchEngine> engines{{"oncelog", time_fetches}};
+  std::vector<FetchEngine> engines{{kOwnFetchEngine, time_fetches}};
   std::vector<std::string> missing;
   if (const Status present = check_peer(kRocksDb); present.ok()) {
     engines.push_back({kRocksDb.name, time_rocksdb_fetches, false});
@@ -166,26 +180,20 @@ Status compare_fetch_latency(const FetchLatencyComparison& comparison) {
   if (comparison.kafka_class_path.empty()) {
     missing.emplace_back(kKafkaIsMissing);
   } else {
-    ONCELOG_TRY_ASSIGN(kafka, KafkaPeer::start(comparison.kafka_class_path, scratch.path()));
+    ONCELOG_TRY_ASSIGN(
+        kafka, KafkaPeer::start(comparison.kafka_class_path, scratch.path(), shape.value_bytes));
     engines.push_back(kafka_fetches(*kafka));
     ONCELOG_TRY(warm_up_fetches(engines.back(), scratch.path(), comparison));
   }
   ONCELOG_TRY_ASSIGN(const auto rows, measure_fetch_rows(engines, scratch.path(), comparison));
 
-  const auto environment = Environment::of_directory(comparison.directory);
-  if (comparison.json) {
-    Json summary = fetch_rows_json(rows, comparison);
-    summary.set("missing", Json::array_of(missing));
-    if (kafka) summary.set("kafka_version", kafka->version());
-    print_line("{}", to_text(environment.added_to(std::move(summary))));
-    return {};
+  LoadOutput output{fetch_rows_report(rows, comparison), fetch_rows_json(rows, comparison)};
+  output.add_missing(missing);
+  if (kafka) {
+    output.report.options.emplace_back("Kafka version", kafka->version());
+    output.summary.set("kafka_version", kafka->version());
   }
-  environment.print();
-  print_fetch_rows(rows, comparison);
-  if (kafka) print_line("Kafka version: {}", kafka->version());
-  for (const std::string& line : missing)
-    print_line("{}", line);
-  return {};
+  return output;
 }
 
 }  // namespace oncelog::tools::bench

@@ -6,6 +6,7 @@
 
 #include "oncelog/result.h"
 
+#include "tools/bench/report/load_arguments.h"
 #include "tools/bench/workloads/timed_fetches.h"
 
 namespace oncelog::tools::bench {
@@ -16,10 +17,9 @@ struct FetchLatencyComparison {
   std::string kafka_class_path;  ///< empty: Kafka is not measured
   std::int64_t warm_up_ms = 0;   ///< the minimum for Kafka's JVM
   std::string directory;
-  bool json = false;
 };
 
-/// Runs the engines interleaved, and prints their medians for each kind of fetch.
-Status compare_fetch_latency(const FetchLatencyComparison& comparison);
+/// Runs the engines interleaved, and reports their medians for each kind of fetch.
+Result<LoadOutput> compare_fetch_latency(const FetchLatencyComparison& comparison);
 
 }  // namespace oncelog::tools::bench

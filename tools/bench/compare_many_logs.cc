@@ -150,7 +150,9 @@ ContenderRow summarize_runs(const ManyLogsContender& contender,
 Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsContender>& contenders,
                                                  const std::string& scratch,
                                                  const ManyLogsWork& work, std::int64_t rounds) {
-  const auto run = [&](std::size_t index, std::size_t /*round*/) {
+  const auto run = [&](std::size_t index, std::size_t round) {
+    const Progress progress(round_label(
+        text("{}, {}", count_text(work.logs, "log"), contenders[index].name), round, rounds));
     return contenders[index].run(scratch, work);
   };
   ONCELOG_TRY_ASSIGN(const auto runs, run_interleaved<ManyLogsRun>(contenders.size(), rounds, run));
@@ -190,8 +192,15 @@ std::vector<std::string> journal_warnings(const std::vector<ContenderRow>& rows,
   return warnings;
 }
 
-void print_cold_reads(const std::vector<ContenderRow>& rows) {
+SideRole role_of(const ContenderRow& row) {
+  if (row.id == kLimitId || row.id == kTwoCopyId) return SideRole::kBaseline;
+  return row.id == kJournalStrategy || row.id == kPerLogStrategy ? SideRole::kOwn : SideRole::kPeer;
+}
+
+void add_cold_reads(Report& report, const std::vector<ContenderRow>& rows,
+                    const std::string& logs_text) {
   Table table;
+  Contest contest{logs_text, "MB/s of a cold read"};
   table.push_back({"cold read", "ms", "bytes", "bytes from the device"});
   for (const ContenderRow& row : rows) {
     if (!row.has_cold_read()) continue;
@@ -199,16 +208,21 @@ void print_cold_reads(const std::vector<ContenderRow>& rows) {
     table.push_back({row.name + ", first log", figures.cell(&RunFigures::read_ms, 1),
                      figures.cell(&RunFigures::read_bytes, 0),
                      figures.cell(&RunFigures::read_device_bytes, 0)});
+    contest.sides.push_back(
+        {row.name, role_of(row),
+         figures.quotients(&RunFigures::cold_bytes, &RunFigures::cold_ms, 1e-3)});
     const double logs = figures.median_of(&RunFigures::cold_logs);
     if (logs < 2) continue;
     table.push_back({text("{}, {:.0f} logs", row.name, logs), figures.cell(&RunFigures::cold_ms, 1),
                      figures.cell(&RunFigures::cold_bytes, 0),
                      figures.cell(&RunFigures::cold_device_bytes, 0)});
   }
-  if (table.size() > 1) print_table(table);
+  if (table.size() == 1) return;
+  report.tables.push_back(std::move(table));
+  report.contests.push_back(std::move(contest));
 }
 
-void print_ratios(const std::vector<ContenderRow>& rows) {
+void add_ratios(Report& report, const std::vector<ContenderRow>& rows) {
   Table table(rows.size() + 1);
   table.front().emplace_back("rate in the same round");
   for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -221,13 +235,15 @@ void print_ratios(const std::vector<ContenderRow>& rows) {
                                                    : ratios->cell(&RunFigures::per_second, 2));
     }
   }
-  if (rows.size() > 1 && table.front().size() > 1) print_table(table);
+  if (rows.size() > 1 && table.front().size() > 1) report.tables.push_back(std::move(table));
 }
 
-void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
-  Table table;
-  table.push_back({text("{} log{}", work.logs, work.logs == 1 ? "" : "s"), "appends/s", "p50, µs",
-                   "p99, µs", "CPU, µs", "laps"});
+void add_contenders(Report& report, const std::vector<ContenderRow>& rows,
+                    const ManyLogsWork& work) {
+  const std::string logs = count_text(work.logs, "log");
+  Contest& contest = report.contests.emplace_back(Contest{logs, "appends/s"});
+  Table& table = report.tables.emplace_back();
+  table.push_back({logs, "appends/s", "p50, µs", "p99, µs", "CPU, µs", "laps"});
   for (const ContenderRow& row : rows) {
     const RoundFigures& figures = row.figures;
     const double samples =
@@ -236,18 +252,17 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
                      figures.latency_cell(&RunFigures::p50_us, kP50, samples),
                      figures.latency_cell(&RunFigures::p99_us, kP99, samples),
                      figures.cell(&RunFigures::cpu_us, 2)});
-    if (row.id == kJournalStrategy) table.back().push_back(text("{:.1f}", row.journal_laps));
-  }
-  print_table(table);
-  for (const ContenderRow& row : rows) {
+    contest.sides.push_back({row.name, role_of(row), figures.sorted(&RunFigures::per_second)});
     if (row.id != kJournalStrategy) continue;
-    print_line("the journal had at least {} MiB after the warm-up, and {} MiB after {} ms or more",
-               row.journal_bytes >> 20, row.journal_final_bytes >> 20, row.run_ms);
+    table.back().push_back(text("{:.1f}", row.journal_laps));
+    report.notes.push_back(text(
+        "{}: the journal had at least {} MiB after the warm-up, and {} MiB after {} ms or more",
+        logs, row.journal_bytes >> 20, row.journal_final_bytes >> 20, row.run_ms));
   }
-  print_ratios(rows);
-  print_cold_reads(rows);
+  add_ratios(report, rows);
+  add_cold_reads(report, rows, logs);
   for (const std::string& warning : journal_warnings(rows, work))
-    print_line("WARNING: {}", warning);
+    report.environment.warnings.push_back(text("{}: {}", logs, warning));
 }
 
 Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& work) {
@@ -285,57 +300,58 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
                        {"warnings", Json::array_of(journal_warnings(rows, work))}});
 }
 
-void print_method(const ManyLogsWork& work, std::int64_t rounds) {
-  print_line("durable appends of {} x {} bytes to random logs, {} in flight; {}", work.records,
-             work.record_bytes, work.in_flight,
-             work.journal_mib > 0 ? text("journal of {} MiB", work.journal_mib)
-                                  : "journal of automatic size");
-  print_line("page cache: {}",
-             work.cache_mib > 0
-                 ? text("reused pages; all but the newest {} MiB are evicted", work.cache_mib)
-                 : "new pages; the benchmark evicts none");
-  print_line("{} of {} ms{}; CPU time is per append", rounds_caption(rounds), work.run_ms,
-             work.extends_run ? ", or until oncelog has appended twice its journal's size" : "");
+Facts many_logs_method(const ManyLogsWork& work, std::int64_t rounds) {
+  return {
+      {"workload", text("durable appends of {} x {} bytes to random logs, {} in flight",
+                        work.records, work.record_bytes, work.in_flight)},
+      {"journal", work.journal_mib > 0 ? text("{} MiB", work.journal_mib) : "automatic size"},
+      {"page cache",
+       work.cache_mib > 0
+           ? text("reused pages; all but the newest {} MiB are evicted", work.cache_mib)
+           : "new pages; the benchmark evicts none"},
+      {"figures",
+       text("{} of {} ms{}; CPU time is per append", rounds_caption(rounds), work.run_ms,
+            work.extends_run ? ", or until oncelog has appended twice its journal's size" : "")}};
 }
 
 }  // namespace
 
-Status compare_many_logs(const ManyLogsComparison& comparison) {
+Result<LoadOutput> compare_many_logs(const ManyLogsComparison& comparison) {
   ONCELOG_TRY_ASSIGN(const ContenderChoice choice, choose_contenders(comparison));
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory scratch,
                      TemporaryDirectory::make_in(comparison.directory, "oncelog-bench"));
   ManyLogsWork work = comparison.work;
-  const auto environment = Environment::of_directory(comparison.directory);
-  if (!comparison.json) {
-    environment.print();
-    print_method(work, comparison.rounds);
-    for (const std::string& line : choice.missing)
-      print_line("{}", line);
-  }
+  LoadOutput output;
+  output.report.environment = Environment::of_directory(comparison.directory);
+  output.report.options = many_logs_method(work, comparison.rounds);
   Json::Array results;
   for (const std::int64_t logs : comparison.log_counts) {
     work.logs = logs;
-    ONCELOG_TRY_ASSIGN(const std::vector<ContenderRow> rows,
-                       run_contenders(choice.running, scratch.path(), work, comparison.rounds));
-    if (!comparison.json) print_contenders(rows, work);
-    results.push_back(contenders_json(rows, work));
+    const Result<std::vector<ContenderRow>> rows =
+        run_contenders(choice.running, scratch.path(), work, comparison.rounds);
+    if (!rows.ok()) {
+      if (results.empty()) return rows.error();
+      output.report.error =
+          text("it ended at {}: {}", count_text(logs, "log"), to_string(rows.error()));
+      break;
+    }
+    add_contenders(output.report, *rows, work);
+    results.push_back(contenders_json(*rows, work));
   }
-  if (!comparison.json) return {};
-  const Json summary = Json::object({{"command", "compare"},
-                                     {"workload", "many-logs"},
-                                     {"in_flight", work.in_flight},
-                                     {"record_bytes", work.record_bytes},
-                                     {"records", work.records},
-                                     {"journal_mib", work.journal_mib},
-                                     {"warm_up_mib", work.warm_up_mib},
-                                     {"cache_mib", work.cache_mib},
-                                     {"pages", work.cache_mib > 0 ? "reused" : "new"},
-                                     {"run_ms", work.run_ms},
-                                     {"rounds", comparison.rounds},
-                                     {"results", std::move(results)},
-                                     {"missing", Json::array_of(choice.missing)}});
-  print_line("{}", to_text(environment.added_to(summary)));
-  return {};
+  output.summary = Json::object({{"command", "compare"},
+                                 {"workload", "many-logs"},
+                                 {"in_flight", work.in_flight},
+                                 {"record_bytes", work.record_bytes},
+                                 {"records", work.records},
+                                 {"journal_mib", work.journal_mib},
+                                 {"warm_up_mib", work.warm_up_mib},
+                                 {"cache_mib", work.cache_mib},
+                                 {"pages", work.cache_mib > 0 ? "reused" : "new"},
+                                 {"run_ms", work.run_ms},
+                                 {"rounds", comparison.rounds},
+                                 {"results", std::move(results)}});
+  output.add_missing(choice.missing);
+  return output;
 }
 
 }  // namespace oncelog::tools::bench

@@ -7,6 +7,7 @@
 
 #include "oncelog/result.h"
 
+#include "tools/bench/report/load_arguments.h"
 #include "tools/bench/workloads/many_logs.h"
 
 namespace oncelog::tools::bench {
@@ -18,10 +19,10 @@ struct ManyLogsComparison {
   std::string only;         ///< comma-separated contenders; empty for all that are installed
   std::string raft_engine;  ///< the peer's program; empty to search for it
   std::string directory;
-  bool json = false;
 };
 
-/// Runs the contenders interleaved and prints their medians and ranges.
-Status compare_many_logs(const ManyLogsComparison& comparison);
+/// Runs the contenders interleaved and reports their medians and ranges. If a number of logs
+/// fails after another has finished, the result is a report with an `error`.
+Result<LoadOutput> compare_many_logs(const ManyLogsComparison& comparison);
 
 }  // namespace oncelog::tools::bench

@@ -1,4 +1,4 @@
-// Restarts oncelog and RocksDB, and prints one table.
+// Restarts oncelog and RocksDB, and reports one table.
 #include "tools/bench/compare_restart.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ Result<RunFigures> restart_engine(const std::string& name, const RestartWork& wo
 
 }  // namespace
 
-Status compare_restart(const RestartComparison& comparison) {
+Result<LoadOutput> compare_restart(const RestartComparison& comparison) {
   RestartWork work{.step = RestartStep::kStartAfterPowerLoss,
                    .logs = comparison.logs,
                    .fill_ms = comparison.fill_ms};
@@ -42,42 +42,42 @@ Status compare_restart(const RestartComparison& comparison) {
   } else {
     missing.push_back(present.error().message);
   }
-  const auto run = [&](std::size_t index, std::size_t /*round*/) {
+  const auto run = [&](std::size_t index, std::size_t round) {
+    const Progress progress(round_label(names[index], round, comparison.rounds));
     return restart_engine(names[index], work);
   };
   ONCELOG_TRY_ASSIGN(const auto runs,
                      run_interleaved<RunFigures>(names.size(), comparison.rounds, run));
 
-  Table table;
+  Report report;
+  report.environment = Environment::of_machine();
+  report.environment.facts.emplace_back("device", "simulated, " + to_string(kCloudVolumeLimits));
+  report.options = {
+      {"workload", text("restart of {} logs after {} ms of {} appends per second and a power loss",
+                        work.logs, work.fill_ms, work.rate)},
+      {"figures", rounds_caption(comparison.rounds)}};
+  Table& table = report.tables.emplace_back();
   table.push_back({"", "ms until every log has taken an append"});
+  Contest& contest = report.contests.emplace_back(Contest{"", "restart time", true});
   Json::Array engines;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const RoundFigures figures(runs[i]);
     table.push_back({names[i], figures.cell(&RunFigures::restart_ms, 0)});
+    Side& side = contest.sides.emplace_back(Side{names[i]});
+    for (const RunFigures& one : runs[i])
+      side.rounds.push_back(one.restart_ms * 1000);
     figures.add_to(engines.emplace_back(Json::object({{"name", names[i]}})), "restart_ms",
                    &RunFigures::restart_ms);
   }
-  Environment environment = Environment::of_machine();
-  environment.facts.emplace_back("device", "simulated, " + to_string(kCloudVolumeLimits));
-  if (comparison.json) {
-    const Json summary = Json::object({{"command", "compare"},
-                                       {"workload", "restart"},
-                                       {"logs", work.logs},
-                                       {"rate", work.rate},
-                                       {"run_ms", work.fill_ms},
-                                       {"rounds", comparison.rounds},
-                                       {"engines", std::move(engines)},
-                                       {"missing", Json::array_of(missing)}});
-    print_line("{}", to_text(environment.added_to(summary)));
-    return {};
-  }
-  environment.print();
-  print_line("restart of {} logs after {} ms of {} appends per second and a power loss; {}",
-             work.logs, work.fill_ms, work.rate, rounds_caption(comparison.rounds));
-  print_table(table);
-  for (const std::string& line : missing)
-    print_line("{}", line);
-  return {};
+  LoadOutput output{std::move(report), Json::object({{"command", "compare"},
+                                                     {"workload", "restart"},
+                                                     {"logs", work.logs},
+                                                     {"rate", work.rate},
+                                                     {"run_ms", work.fill_ms},
+                                                     {"rounds", comparison.rounds},
+                                                     {"engines", std::move(engines)}})};
+  output.add_missing(missing);
+  return output;
 }
 
 }  // namespace oncelog::tools::bench

@@ -5,16 +5,17 @@
 
 #include "oncelog/result.h"
 
+#include "tools/bench/report/load_arguments.h"
+
 namespace oncelog::tools::bench {
 
 struct RestartComparison {
   std::int64_t logs = 0;
   std::int64_t fill_ms = 0;  ///< the duration of the appends before the power loss
   std::int64_t rounds = 0;
-  bool json = false;
 };
 
-/// Runs oncelog and RocksDB interleaved, each run on a new disk, and prints their times.
-Status compare_restart(const RestartComparison& comparison);
+/// Runs oncelog and RocksDB interleaved, each run on a new disk, and reports their times.
+Result<LoadOutput> compare_restart(const RestartComparison& comparison);
 
 }  // namespace oncelog::tools::bench

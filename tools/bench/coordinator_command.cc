@@ -20,6 +20,7 @@
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/record_values.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 
@@ -57,8 +58,7 @@ class TxnProducer {
 
   TxnProducer(const CoordinatorArguments& arguments, const std::vector<std::shared_ptr<Log>>& logs,
               TransactionCoordinator& coordinator, std::size_t number)
-      : coordinator_(coordinator),
-        value_(static_cast<std::size_t>(arguments.work.record_bytes), 'x') {
+      : coordinator_(coordinator), values_(arguments.work.record_bytes, number) {
     who_.transactional_id = "producer-" + std::to_string(number);
     const auto count = std::min(static_cast<std::size_t>(arguments.logs_per_txn), logs.size());
     for (std::size_t i = 0; i < count; ++i) {
@@ -92,7 +92,7 @@ class TxnProducer {
           if (!guard.ok()) return written(guard.status());
           RecordBatchBuilder batch(
               {.producer = who_.identity, .base_sequence = 0, .transactional = true});
-          batch.add({.timestamp_ms = 0, .value = value_});
+          batch.add({.timestamp_ms = 0, .value = values_.next()});
           AppendOptions options;
           options.guard = *guard;
           logs_[i]->append(
@@ -118,7 +118,7 @@ class TxnProducer {
   }
 
   TransactionCoordinator& coordinator_;
-  const std::string value_;
+  bench::RecordValues values_;
   TransactionalProducer who_;
   std::vector<std::shared_ptr<Log>> logs_;
   std::vector<TopicPartition> partitions_;

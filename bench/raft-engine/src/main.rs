@@ -16,7 +16,8 @@ use raft_engine::{Config, Engine, LogBatch, MessageExt, ReadableSize};
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 const USAGE: &str = "usage: oncelog-raft-engine --dir D --logs N --group N --bytes N --ms N \
-                     --journal-mib N --prefill-mib N [--warm-up-mib N] [--cold-read LOGS]";
+                     --values FILE --journal-mib N --prefill-mib N [--warm-up-mib N] \
+                     [--cold-read LOGS]";
 const INDEX_BYTES: usize = 8;
 /// An entry is read with its whole `LogBatch`, so a run with a cold read writes small ones.
 const COLD_READ_BATCH_ENTRIES: u64 = 16;
@@ -68,10 +69,26 @@ impl Options {
     }
 }
 
+/// Reads the file of `--values`, which has lines as `oncelog bench values` prints them.
+fn load_entries(options: &Options) -> Outcome<Vec<BytesValue>> {
+    let (path, bytes) = (options.text("--values")?, options.number("--bytes")?);
+    let lines = std::fs::read_to_string(path).map_err(|error| format!("{path}: {error}"))?;
+    if lines.is_empty() || lines.lines().any(|line| line.len() as u64 != bytes) {
+        return Err(format!("{path}: expected lines of {bytes} bytes").into());
+    }
+    let entry_of = |line: &str| {
+        let mut entry = BytesValue::new();
+        entry.value = format!("{line:INDEX_BYTES$}").into_bytes();
+        entry
+    };
+    Ok(lines.lines().map(entry_of).collect())
+}
+
 struct Writer {
     engine: Engine,
     batch: LogBatch,
-    entry: BytesValue,
+    entries: Vec<BytesValue>,
+    next_entry: usize,
     last_indexes: Vec<u64>,
     group: u64,
     batch_entries: u64,
@@ -96,12 +113,11 @@ impl Writer {
         })?;
         // raft-engine does not sync the prefilled files, whose writeback would slow the run.
         sync_and_evict(options.text("--dir")?)?;
-        let mut entry = BytesValue::new();
-        entry.value = vec![b'x'; INDEX_BYTES.max(options.number("--bytes")? as usize)];
         Ok(Self {
             engine,
             batch: LogBatch::default(),
-            entry,
+            entries: load_entries(options)?,
+            next_entry: 0,
             last_indexes: vec![0; options.number("--logs")? as usize],
             group: options.number("--group")?,
             batch_entries: match options.optional_number("--cold-read")? {
@@ -125,8 +141,10 @@ impl Writer {
             let log = self.random % self.last_indexes.len() as u64;
             let index = &mut self.last_indexes[log as usize];
             *index += 1;
-            self.entry.value[..INDEX_BYTES].copy_from_slice(&index.to_le_bytes());
-            let entries = std::slice::from_ref(&self.entry);
+            self.next_entry = (self.next_entry + 1) % self.entries.len();
+            let entry = &mut self.entries[self.next_entry];
+            entry.value[..INDEX_BYTES].copy_from_slice(&index.to_le_bytes());
+            let entries = std::slice::from_ref(entry);
             self.batch.add_entries::<IndexedBytes>(log + 1, entries)?;
         }
         self.engine.write(&mut self.batch, true)?;
@@ -217,7 +235,7 @@ fn run() -> Outcome<()> {
     // The first file is not a prefilled one, so the default warm-up fills it.
     let warm_up_mib = options.optional_number("--warm-up-mib")?;
     let warm_up_bytes = warm_up_mib.unwrap_or(options.number("--journal-mib")?) << 20;
-    for _ in (0..warm_up_bytes).step_by(writer.group as usize * writer.entry.value.len()) {
+    for _ in (0..warm_up_bytes).step_by(writer.group as usize * writer.entries[0].value.len()) {
         writer.commit()?;
     }
 

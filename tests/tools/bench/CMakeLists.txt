@@ -22,10 +22,12 @@ if(ONCELOG_BUILD_TOOLS)
     many_logs_test.cc
     observer_test.cc
     record_stream_test.cc
+    record_values_test.cc
     report_test.cc
     slow_disk_test.cc
     sweep_test.cc
-    tail_report_test.cc)
+    tail_report_test.cc
+    verdict_test.cc)
   target_link_libraries(oncelog_bench_tests PRIVATE oncelog_tools oncelog_test_support)
   target_compile_definitions(oncelog_bench_tests PRIVATE
     ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")

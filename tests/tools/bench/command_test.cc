@@ -247,9 +247,10 @@ TEST_F(BenchCommands, HelpListsTheThreeMainCommandsFirstAndAllInOneBlock) {
   for (std::string line; std::getline(lines, line);)
     list += line.starts_with(' ') ? line.substr(1, line.find(' ', 2) - 1) : " |";
 
-  EXPECT_EQ(list,
-            " | append fetch e2e | disk report slow-disk | mixed txn coordinator recover broker "
-            "compare targets");
+  EXPECT_EQ(
+      list,
+      " | append fetch e2e | disk report slow-disk values | mixed txn coordinator recover broker "
+      "compare targets");
 }
 
 TEST_F(BenchCommands, TargetsAboutOneStrategyKeepIt) {

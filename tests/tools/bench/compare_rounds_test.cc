@@ -3,11 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/assert_ok.h"
 #include "tests/tools/run_program.h"
 #include "tools/bench/host/slow_disk.h"
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/report/round_figures.h"
 #include "tools/bench/report/series.h"
+#include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
 
@@ -73,6 +75,28 @@ TEST(CompareRounds, EachWorkloadReportsRanges) {
     ASSERT_FALSE(result["engines"].items().empty());
     for (const Json& engine : result["engines"].items())
       expect_range_of_two_rounds(engine, "p50_us");
+  }
+}
+
+TEST(CompareRounds, ReportBeginsWithTheVerdictAndHasAPage) {
+  const Result<TemporaryDirectory> directory = TemporaryDirectory::make("oncelog-test");
+  ASSERT_OK(directory);
+  const std::string path = directory->path() + "/report.html";
+  for (const std::string workload :
+       {"--workload append", "--rate 2000 --warm-up 0",
+        "--workload many-logs --logs 2 --journal-mib 1 --only journal,limit"}) {
+    SCOPED_TRACE(workload);
+
+    const ProgramRun ran =
+        tools::run_program(text("bench compare {} --ms 10 --rounds 2 --dir {} --html {}", workload,
+                                directory->path(), path));
+
+    ASSERT_EQ(ran.exit_code, 0) << ran.errors;
+    const std::string verdict = ran.out.substr(0, ran.out.find('\n'));
+    EXPECT_TRUE(verdict.starts_with("Winner: ") || verdict.starts_with("No winner: ")) << ran.out;
+    const std::string page = read_text_file(path).value();
+    EXPECT_LT(page.find(verdict), page.find("<table>")) << page;
+    EXPECT_TRUE(page.contains("medians (ranges) of 2 runs")) << page;
   }
 }
 

@@ -1,9 +1,13 @@
 // What is said about flushes, from figures that disks have shown.
 #include "tools/bench/host/disk_facts.h"
 
+#include <cstdint>
+#include <sstream>
 #include <string>
 
 #include <gtest/gtest.h>
+
+#include "tools/common/mounts.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -62,6 +66,29 @@ TEST(FlushVerdict, TakesTheWordOfADeviceWithoutACache) {
 TEST(DiskFacts, KnowTheFileSystemOfAFolder) {
   EXPECT_EQ(facts_of("/proc").file_system, "proc");
   EXPECT_EQ(facts_of("/nowhere").file_system, "");
+}
+
+TEST(Mounts, SelectTheLineByItsIdAndNotByItsDeviceOrMountPoint) {
+  const auto entry = [](std::uint64_t id) {
+    std::istringstream table(
+        "30 3 0:45 /a /mnt rw shared:1 master:2 - btrfs /dev/sda rw,subvol=/a\n"
+        "3 1 0:45 /b /mnt/x\\040-\\040y rw - btrfs /dev/sda rw,nobarrier,subvol=/b\n"
+        "31 30 0:46 / /mnt rw - tmpfs  rw,size=4k\n"
+        "32 30 0:47 / /truncated\n");
+    const MountEntry found = find_mount(table, id).value_or(MountEntry());
+    return found.file_system + '|' + found.source + '|' + found.options;
+  };
+
+  EXPECT_EQ(entry(30), "btrfs|/dev/sda|rw,subvol=/a");
+  EXPECT_EQ(entry(3), "btrfs|/dev/sda|rw,nobarrier,subvol=/b");
+  EXPECT_EQ(entry(31), "tmpfs||rw,size=4k");
+  EXPECT_EQ(entry(32), "||");
+  EXPECT_EQ(entry(1), "||");
+}
+
+TEST(Mounts, FindNoBlockDeviceForAVirtualFileSystem) {
+  EXPECT_FALSE(block_device_of("/proc").has_value());
+  EXPECT_FALSE(block_device_of("/nowhere").has_value());
 }
 
 TEST(DiskFacts, NameStorageThatIsNotDurable) {

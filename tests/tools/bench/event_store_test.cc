@@ -143,7 +143,7 @@ TEST(EventStoreBench, TextHasTheWorkloadAndARowForEachOperation) {
 
   ASSERT_EQ(ran.exit_code, 0) << ran.errors;
   for (const char* part :
-       {"7 streams, 3 callers, durable events of 100 bytes; medians (ranges) of 2 runs",
+       {"7 streams, 3 callers, durable events of 100 bytes", "medians (ranges) of 2 runs",
         "commit strategy: per-log", "create  oncelog", "append  oncelog", "atomic  oncelog",
         "read    oncelog", "trim    oncelog", "oncelog: verified "})
     EXPECT_TRUE(ran.out.contains(part)) << part << " is not in\n" << ran.out;

@@ -2,6 +2,7 @@
 #include "tools/bench/e2e/record_stream.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,17 @@ TEST(RecordStream, GroupsRecordsByTheCommitInterval) {
 
   EXPECT_EQ(system.deliveries().size(), 1000U);
   EXPECT_EQ(system.groups(), 10);
+}
+
+TEST(RecordStream, RecordsOfAPartitionDifferAfterTheirStamps) {
+  SimulatedSystem system;
+
+  ASSERT_OK(StreamWriter(system, 4, 1024).send_unmeasured(8000));
+
+  std::set<std::string> bodies;
+  for (std::size_t i = 0; i < system.deliveries().size(); i += 4)
+    bodies.insert(system.deliveries()[i].value.substr(kStreamRecordBytesMin));
+  EXPECT_EQ(bodies.size(), 2000U);
 }
 
 TEST(RecordStream, DetectsLostDuplicatedAndForeignRecords) {

@@ -5,8 +5,9 @@
 #include <cstring>
 #include <numeric>
 #include <optional>
-#include <random>
+#include <span>
 
+#include "tools/bench/workloads/record_values.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
 
@@ -28,15 +29,16 @@ StreamWriter::StreamWriter(RecordSender& sender, std::int32_t partitions, std::i
     : sender_(sender),
       partitions_(partitions),
       group_records_max_(std::max<std::int64_t>(kGroupBytesMax / record_bytes, 1)),
-      value_(static_cast<std::size_t>(record_bytes), '\0') {
-  std::mt19937_64 random(static_cast<std::uint64_t>(record_bytes));
-  std::ranges::generate(value_, [&] { return static_cast<char>(random()); });
+      record_bytes_(static_cast<std::size_t>(record_bytes)),
+      values_(values_per_cycle(record_bytes_) * record_bytes_) {
+  RecordValues::fill(std::as_writable_bytes(std::span(values_)));
 }
 
 Status StreamWriter::send(std::int64_t start_ns) {
   const RecordStamp stamp{sent_, start_ns};
-  std::memcpy(value_.data(), &stamp, sizeof stamp);
-  ONCELOG_TRY(sender_.send(static_cast<std::int32_t>(sent_ % partitions_), value_));
+  char* const value = &values_[static_cast<std::size_t>(sent_) * record_bytes_ % values_.size()];
+  std::memcpy(value, &stamp, sizeof stamp);
+  ONCELOG_TRY(sender_.send(static_cast<std::int32_t>(sent_ % partitions_), {value, record_bytes_}));
   ++sent_;
   return {};
 }

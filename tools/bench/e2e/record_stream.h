@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -37,7 +36,8 @@ class StreamWriter {
   RecordSender& sender_;
   const std::int32_t partitions_;
   const std::int64_t group_records_max_;
-  std::string value_;
+  const std::size_t record_bytes_;
+  std::vector<char> values_;  // stamped in place, so that no copy adds to a record's latency
   std::int64_t sent_ = 0;
 };
 

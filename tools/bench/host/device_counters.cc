@@ -1,9 +1,6 @@
 // Reads /sys/dev/block/MAJOR:MINOR/stat.
 #include "tools/bench/host/device_counters.h"
 
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-
 #include <array>
 #include <cerrno>
 #include <fstream>
@@ -16,12 +13,12 @@
 namespace oncelog::tools::bench {
 namespace {
 
-std::string sysfs_path(dev_t device, std::string_view name) {
-  return text("/sys/dev/block/{}:{}/{}", major(device), minor(device), name);
+std::string sysfs_path(const std::string& device, std::string_view name) {
+  return text("/sys/dev/block/{}/{}", device, name);
 }
 
 /// Empty if the file does not exist.
-std::string read_sysfs_line(dev_t device, std::string_view name) {
+std::string read_sysfs_line(const std::string& device, std::string_view name) {
   std::ifstream file(sysfs_path(device, name));
   std::string line;
   std::getline(file, line);
@@ -49,24 +46,23 @@ Result<DeviceCounters> parse_device_counters(std::string_view line) {
 }
 
 Result<DeviceCounters> read_device_counters(const std::string& directory) {
-  struct stat status {};
-  if (::stat(directory.c_str(), &status) != 0) return os_error(errno, "cannot stat", directory);
-  const std::string line = read_sysfs_line(status.st_dev, "stat");
+  const std::string device = device_number_of(directory);
+  if (device.empty()) return os_error(errno, "cannot stat", directory);
+  const std::string line = read_sysfs_line(device, "stat");
   if (line.empty()) {
     const std::string file_system = facts_of(directory).file_system;
     return make_error(ErrorCode::kUnsupported,
                       text("the file system{} has no block device in /sys/dev/block",
                            file_system.empty() ? "" : text(" ({})", file_system)));
   }
-  if (read_sysfs_line(status.st_dev, "queue/iostats") == "0")
+  if (read_sysfs_line(device, "queue/iostats") == "0")
     return make_error(ErrorCode::kUnsupported, "the device's queue/iostats setting is 0");
   return parse_device_counters(line);
 }
 
 std::string device_counters_path(const std::string& directory) {
-  struct stat status {};
-  if (::stat(directory.c_str(), &status) != 0 || !read_device_counters(directory).ok()) return {};
-  return sysfs_path(status.st_dev, "stat");
+  if (!read_device_counters(directory).ok()) return {};
+  return sysfs_path(device_number_of(directory), "stat");
 }
 
 }  // namespace oncelog::tools::bench

@@ -28,7 +28,8 @@ struct DeviceCounters {
 Result<DeviceCounters> parse_device_counters(std::string_view line);
 
 /// Errors:
-/// - kUnsupported: `directory` has no block device with counters, as on tmpfs, overlayfs or NFS.
+/// - kUnsupported: `directory` has no block device with counters, as on tmpfs, overlayfs or NFS, or
+///   is on Btrfs with several devices.
 /// - those of `parse_device_counters`.
 Result<DeviceCounters> read_device_counters(const std::string& directory);
 /// The file that `read_device_counters` reads, or empty if that would fail.

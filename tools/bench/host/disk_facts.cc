@@ -6,9 +6,12 @@
 
 #include <filesystem>
 #include <fstream>
+#include <iterator>
+#include <optional>
 #include <sstream>
 #include <system_error>
 
+#include "tools/common/mounts.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -24,33 +27,43 @@ std::string first_line_of(const std::string& path) {
   return line;
 }
 
+std::string major_minor_text(dev_t device) {
+  return text("{}:{}", major(device), minor(device));
+}
+
+/// Whether the block device is one of several that form a Btrfs file system.
+bool has_btrfs_siblings(dev_t device) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::path name =
+      fs::canonical("/sys/dev/block/" + major_minor_text(device), error).filename();
+  for (fs::directory_iterator one("/sys/fs/btrfs", error), end; !error && one != end;
+       one.increment(error)) {
+    const fs::path members = one->path() / "devices";
+    if (std::error_code absent; fs::exists(members / name, absent))
+      return std::distance(fs::directory_iterator(members, absent), end) > 1;
+  }
+  return false;
+}
+
 }  // namespace
 
+std::string device_number_of(const std::string& directory) {
+  const std::optional<dev_t> device = block_device_of(directory);
+  if (device && !has_btrfs_siblings(*device)) return major_minor_text(*device);
+  struct stat status {};
+  return ::stat(directory.c_str(), &status) == 0 ? major_minor_text(status.st_dev) : "";
+}
+
 DiskFacts facts_of(const std::string& directory) {
-  DiskFacts facts;
-  struct stat stat {};
-  if (::stat(directory.c_str(), &stat) != 0) return facts;
-  const std::string number = text("{}:{}", major(stat.st_dev), minor(stat.st_dev));
-  // Fields: id, parent, major:minor, root, mount point, options, optional ones, "-", type, source,
-  // options of the file system.
-  std::ifstream mounts("/proc/self/mountinfo");
-  for (std::string line; std::getline(mounts, line);) {
-    std::istringstream words(line);
-    std::string word;
-    words >> word >> word >> word;
-    if (word != number) continue;
-    while (words >> word && word != "-") {
-    }
-    words >> facts.file_system >> facts.device >> facts.options;
-    break;
-  }
-  // A partition has no queue of its own; its disk is the folder above. File systems over several
-  // disks have a number of their own, and name one of the disks.
-  std::error_code unknown;
-  const std::string name = std::filesystem::canonical(facts.device, unknown).filename().string();
-  for (const std::string& folder :
-       {"/sys/dev/block/" + number, "/sys/dev/block/" + number + "/..", "/sys/class/block/" + name,
-        "/sys/class/block/" + name + "/.."}) {
+  const MountEntry mount = mount_of(directory).value_or(MountEntry());
+  DiskFacts facts{
+      .file_system = mount.file_system, .options = mount.options, .device = mount.source};
+  const std::optional<dev_t> device = block_device_of(directory);
+  if (!device) return facts;
+  // A partition has no queue of its own; its disk is the folder above.
+  const std::string own = "/sys/dev/block/" + major_minor_text(*device);
+  for (const std::string& folder : {own, own + "/.."}) {
     const std::string queue = folder + "/queue/";
     facts.write_cache = first_line_of(queue + "write_cache");
     facts.rotational = first_line_of(queue + "rotational");

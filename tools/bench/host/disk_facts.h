@@ -17,6 +17,9 @@ struct DiskFacts {
 };
 /// Of the disk that holds `directory`.
 DiskFacts facts_of(const std::string& directory);
+/// "MAJOR:MINOR" of the one block device that holds `directory`. If there is none or there are
+/// several, it is the file system's own number, which sysfs does not list. Empty if `stat` fails.
+std::string device_number_of(const std::string& directory);
 /// The reason why synced data on this storage would not survive a power loss, or empty if none is
 /// known.
 std::string why_not_durable(const DiskFacts& facts);

@@ -13,6 +13,7 @@
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/workloads/cache_evictor.h"
+#include "tools/bench/workloads/value_lines.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
 
@@ -94,9 +95,13 @@ Result<RunFigures> run_raft_engine(const std::string& program, const std::string
       limit.per_second * static_cast<double>(work.batch_bytes() * work.run_ms) / 1000;
   const std::int64_t prefill_mib = (static_cast<std::int64_t>(run_bytes * 1.25) >> 20) +
                                    peer_warm_up_mib(work) + 2 * peer_journal_mib(work);
-  return run_group_peer(program,
-                        with_engine_options({"--prefill-mib", std::to_string(prefill_mib)}, work),
-                        parent, work);
+  ONCELOG_TRY_ASSIGN(const TemporaryDirectory input, TemporaryDirectory::make_in(parent, "input"));
+  const std::string values = input.path() + "/values";
+  ONCELOG_TRY(save_value_lines(values, work.batch_bytes()));
+  return run_group_peer(
+      program,
+      with_engine_options({"--values", values, "--prefill-mib", std::to_string(prefill_mib)}, work),
+      parent, work);
 }
 
 Result<std::string> find_raft_engine(const std::string& given) {

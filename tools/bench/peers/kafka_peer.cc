@@ -18,6 +18,7 @@
 #include "tools/bench/measure/load.h"
 #include "tools/bench/peers/argument_vector.h"
 #include "tools/bench/peers/kafka_peer_source.h"
+#include "tools/bench/workloads/value_lines.h"
 #include "tools/common/child_process.h"
 #include "tools/common/text.h"
 
@@ -64,13 +65,16 @@ Status warm_up_jvm(std::int64_t minimum_ms, const std::function<Result<double>()
 }
 
 Result<std::unique_ptr<KafkaPeer>> KafkaPeer::start(const std::string& class_path,
-                                                    const std::string& scratch) {
+                                                    const std::string& scratch,
+                                                    std::int64_t value_bytes) {
   const std::string source = scratch + "/LogPeer.java";
   if (!(std::ofstream(source) << kKafkaPeerSource << std::flush))
     return os_error(errno, "cannot write", source);
+  const std::string values = scratch + "/values";
+  ONCELOG_TRY(save_value_lines(values, value_bytes));
   std::unique_ptr<KafkaPeer> peer(new KafkaPeer);
   peer->errors_path_ = scratch + "/java.log";
-  ONCELOG_TRY(peer->spawn(class_path, source));
+  ONCELOG_TRY(peer->spawn(class_path, source, values));
   ONCELOG_TRY_ASSIGN(const Json greeting,
                      peer->read_response("--kafka-classpath needs JDK 25 or later, and the jars of "
                                          "kafka-storage 4.4 and its dependencies"));
@@ -78,7 +82,8 @@ Result<std::unique_ptr<KafkaPeer>> KafkaPeer::start(const std::string& class_pat
   return peer;
 }
 
-Status KafkaPeer::spawn(const std::string& class_path, const std::string& source) {
+Status KafkaPeer::spawn(const std::string& class_path, const std::string& source,
+                        const std::string& values) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return os_error(errno, "cannot create a socket pair", {});
@@ -94,7 +99,8 @@ Status KafkaPeer::spawn(const std::string& class_path, const std::string& source
                                  "-XX:-UsePerfData",
                                  "-cp",
                                  class_path,
-                                 source};
+                                 source,
+                                 values};
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, remote.get(), STDIN_FILENO);

@@ -28,7 +28,8 @@ class KafkaPeer {
  public:
   /// Starts `java` from PATH and waits until it is ready. Writes its files to `scratch`.
   static Result<std::unique_ptr<KafkaPeer>> start(const std::string& class_path,
-                                                  const std::string& scratch);
+                                                  const std::string& scratch,
+                                                  std::int64_t value_bytes);
   KafkaPeer(const KafkaPeer&) = delete;
   KafkaPeer& operator=(const KafkaPeer&) = delete;
   ~KafkaPeer();
@@ -40,7 +41,7 @@ class KafkaPeer {
 
  private:
   KafkaPeer() = default;
-  Status spawn(const std::string& class_path, const std::string& source);
+  Status spawn(const std::string& class_path, const std::string& source, const std::string& values);
   /// If the JVM has exited, returns `failure` with the cause from its standard error.
   Result<Json> read_response(std::string_view failure);
 

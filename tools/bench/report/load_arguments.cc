@@ -86,6 +86,11 @@ std::string load_text(const std::vector<std::int64_t>& rates, std::string_view o
   return text("{} {} per second", out, operations);
 }
 
+void LoadOutput::add_missing(const std::vector<std::string>& reasons) {
+  report.notes.insert(report.notes.end(), reasons.begin(), reasons.end());
+  summary.set("missing", Json::array_of(reasons));
+}
+
 int give_report(const LoadOutput& output, const LoadArguments& arguments) {
   const std::string json = to_text(with_report(output.summary, output.report));
   // Print first, so that a wrong file name does not lose the results.

@@ -44,6 +44,9 @@ struct LoadOutput {
   Report report;
   Json summary;            ///< the command's own JSON members
   Histogram latency = {};  ///< for --hdr
+
+  /// Adds the reasons why some peers did not run: as notes, and as the member "missing".
+  void add_missing(const std::vector<std::string>& reasons);
 };
 
 /// Writes the requested files and prints the report as text or JSON. Returns the exit code.

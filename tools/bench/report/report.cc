@@ -105,7 +105,24 @@ std::vector<Step> steps_of(const StoreMetrics& metrics) {
   return steps;
 }
 
+std::vector<Contest> contests_of(const Report& report) {
+  std::vector<Contest> all =
+      report.compares_series ? contests_of(report.series) : std::vector<Contest>();
+  all.insert(all.end(), report.contests.begin(), report.contests.end());
+  return all;
+}
+
+std::vector<std::string> verdicts_of(const Report& report) {
+  std::vector<std::string> verdicts;
+  for (const Contest& contest : contests_of(report)) {
+    if (std::string verdict = verdict_of(contest); !verdict.empty())
+      verdicts.push_back(std::move(verdict));
+  }
+  return verdicts;
+}
+
 Table results_table(const std::vector<Series>& all) {
+  if (all.empty()) return {};
   Table table{{"", "offered/s", "completed/s", "samples"}};
   for (const Percentile& percentile : kPercentiles)
     table.front().emplace_back(percentile.label);
@@ -232,9 +249,15 @@ void print_table(const Table& table) {
 }
 
 void print_report(const Report& report) {
+  const std::vector<std::string> verdicts = verdicts_of(report);
+  for (const std::string& verdict : verdicts)
+    print_line("{}", verdict);
+  if (!verdicts.empty()) print_line("");
   Facts facts = report.environment.facts;
   facts.insert(facts.end(), report.options.begin(), report.options.end());
   print_facts(facts);
+  for (const Table& table : report.tables)
+    print_table(table);
   print_table(results_table(report.series));
   print_table(spread_table(report.series));
   if (report.compares_series) print_table(comparison_table(report.series));
@@ -249,6 +272,7 @@ void print_report(const Report& report) {
   std::vector<std::string> notes = saturation_notes(report.series);
   if (std::string note = omission_note(report.series); !note.empty())
     notes.push_back(std::move(note));
+  notes.insert(notes.end(), report.notes.begin(), report.notes.end());
   const std::vector<std::string> warnings = warnings_of(report);
   if (!notes.empty() || !warnings.empty()) print_line("");
   for (const std::string& note : notes)

@@ -11,6 +11,7 @@
 #include "tools/bench/measure/load.h"
 #include "tools/bench/report/environment.h"
 #include "tools/bench/report/series.h"
+#include "tools/bench/report/verdict.h"
 #include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
@@ -51,9 +52,17 @@ struct Report {
   Table limits;                 ///< see `check_limits`; may be empty
   std::string limits_verdict;   ///< starts with "passed" if they were met; empty without limits
   Facts workload;               ///< of a loaded report; see `workload_of`
+  // The results of a command whose figures are not series.
+  std::vector<Contest> contests;
+  std::vector<Table> tables;
+  std::vector<std::string> notes;
 };
 
-/// Rates, sample counts and percentiles.
+/// The report's own contests, and those of its series.
+std::vector<Contest> contests_of(const Report& report);
+/// A sentence for each contest of two or more sides. A report begins with these.
+std::vector<std::string> verdicts_of(const Report& report);
+/// Rates, sample counts and percentiles. Empty without series.
 Table results_table(const std::vector<Series>& all);
 /// The lowest and the highest value that each figure had in a round. Empty if there is one round.
 Table spread_table(const std::vector<Series>& all);

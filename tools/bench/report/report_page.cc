@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "tools/bench/measure/rounds.h"
 #include "tools/bench/report/tail_text.h"
 #include "tools/common/html/chart.h"
 #include "tools/common/html/chart_lanes.h"
@@ -221,6 +222,7 @@ class ChartPainter {
 };
 
 std::string charts_of(const std::vector<Series>& all) {
+  if (all.empty()) return {};
   const ChartPainter painter(all);
   const bool has_rounds =
       std::ranges::any_of(all, [](const Series& one) { return one.rounds > 1; });
@@ -258,6 +260,23 @@ std::string steps_chart(const std::vector<Step>& steps) {
          html::bar_chart("Median time of each step", bars);
 }
 
+std::string contest_charts(const std::vector<Contest>& contests) {
+  std::string out;
+  for (const Contest& contest : contests) {
+    std::vector<html::Bar> bars;
+    bars.reserve(contest.sides.size());
+    for (const Side& side : contest.sides) {
+      const double value = median(side.rounds);
+      bars.push_back({side.name, value, contest.value_text(value)});
+    }
+    if (std::ranges::none_of(bars, [](const html::Bar& bar) { return bar.value > 0; })) continue;
+    const std::string title =
+        text("{} ({} is better)", contest.title(), contest.is_duration ? "lower" : "higher");
+    out += heading("h3", title) + html::bar_chart(title, bars);
+  }
+  return out;
+}
+
 std::string verdict_paragraphs(const Report& report) {
   std::string out;
   if (!report.limits_verdict.empty()) {
@@ -265,6 +284,8 @@ std::string verdict_paragraphs(const Report& report) {
                report.limits_verdict.starts_with("passed") ? "good" : "bad",
                html::escaped(report.limits_verdict));
   }
+  for (const std::string& verdict : verdicts_of(report))
+    out += text("<p class=\"verdict\">{}</p>", html::escaped(verdict));
   const TailVerdict tail = tail_verdict(report.series);
   if (tail.finding.empty()) return out;
   return out + text("<p class=\"verdict\">{}</p><p>Next step: {}</p>", html::escaped(tail.finding),
@@ -279,6 +300,11 @@ std::string to_html(const Report& report) {
     out += text("<p class=\"warning\" role=\"alert\"><strong>Warning:</strong> {}</p>",
                 html::escaped(warning));
   }
+  out += contest_charts(report.contests);
+  for (const Table& table : report.tables)
+    out += table_element(table);
+  for (const std::string& note : report.notes)
+    out += note_paragraph(note);
   for (const Table& table : {report.limits, results_table(report.series),
                              spread_table(report.series), causes_table(report.series)}) {
     if (!table.empty()) out += table_element(table);

@@ -19,6 +19,14 @@ std::vector<double> RoundFigures::sorted(Figure figure) const {
   return values;
 }
 
+std::vector<double> RoundFigures::quotients(Figure dividend, Figure divisor, double scale) const {
+  std::vector<double> values;
+  values.reserve(runs_.size());
+  for (const RunFigures& run : runs_)
+    values.push_back(run.*divisor > 0 ? scale * run.*dividend / run.*divisor : 0);
+  return values;
+}
+
 RoundFigures RoundFigures::rates_over(const RoundFigures& base) const {
   ONCELOG_ASSERT(base.runs_.size() == runs_.size());
   std::vector<RunFigures> ratios(runs_.size());
@@ -55,6 +63,10 @@ void RoundFigures::add_to(Json& object, const std::string& key, Figure figure) c
 
 std::string rounds_caption(std::int64_t rounds) {
   return rounds == 1 ? "1 run" : text("medians (ranges) of {} runs", rounds);
+}
+
+std::string round_label(std::string_view name, std::size_t round, std::int64_t rounds) {
+  return text("{}, round {} of {}", name, round + 1, rounds);
 }
 
 }  // namespace oncelog::tools::bench

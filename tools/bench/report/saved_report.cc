@@ -217,12 +217,16 @@ Facts combined_facts(const std::vector<LabelledReport>& runs, const std::vector<
 }  // namespace
 
 Json with_report(Json summary, const Report& report) {
-  summary.set("report_format", kReportFormat);
+  if (!report.series.empty()) summary.set("report_format", kReportFormat);
   summary.set("title", report.title);
   summary.set("options", facts_json(report.options));
   summary.set("environment", facts_json(report.environment.facts));
-  summary.set("environment_warnings", Json::array_of(report.environment.warnings));
   summary.set("warnings", Json::array_of(warnings_of(report)));
+  if (const std::vector<std::string> verdicts = verdicts_of(report); !verdicts.empty())
+    summary.set("verdicts", Json::array_of(verdicts));
+  if (!report.error.empty()) summary.set("error", report.error);
+  if (report.series.empty()) return summary;
+  summary.set("environment_warnings", Json::array_of(report.environment.warnings));
   Json all = Json::array();
   for (const Series& series : report.series)
     all.push(series_json(series));
@@ -232,7 +236,6 @@ Json with_report(Json summary, const Report& report) {
     summary.set("tail_next_step", verdict.next_step);
   }
   if (!report.compares_series) summary.set("unrelated_series", true);
-  if (!report.error.empty()) summary.set("error", report.error);
   return summary;
 }
 

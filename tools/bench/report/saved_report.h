@@ -12,7 +12,8 @@
 
 namespace oncelog::tools::bench {
 
-/// Returns a command's `summary` with the members that `parse_report` reads.
+/// Returns a command's `summary` with the report's members. `parse_report` can read them if the
+/// report has series.
 Json with_report(Json summary, const Report& report);
 
 /// The result has no steps.

@@ -2,9 +2,7 @@
 #include "tools/bench/stalls/machine_probe.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,6 +12,7 @@
 #include <utility>
 
 #include "tools/bench/host/device_counters.h"
+#include "tools/bench/host/disk_facts.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -58,13 +57,6 @@ std::optional<std::int64_t> parse_request_time(std::string_view stat) {
   const std::optional<std::int64_t> reads = scaled_field(stat, 3, 1'000'000);
   const std::optional<std::int64_t> writes = scaled_field(stat, 7, 1'000'000);
   return reads && writes ? std::optional(*reads + *writes) : std::nullopt;
-}
-
-/// MAJOR:MINOR of the directory's file system, or empty.
-std::string device_number_of(const std::string& directory) {
-  struct stat status {};
-  if (::stat(directory.c_str(), &status) != 0) return {};
-  return text("{}:{}", major(status.st_dev), minor(status.st_dev));
 }
 
 }  // namespace

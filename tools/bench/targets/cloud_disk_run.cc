@@ -21,6 +21,7 @@
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/journal_progress.h"
 #include "tools/bench/workloads/many_logs.h"
+#include "tools/bench/workloads/record_values.h"
 #include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
@@ -37,7 +38,7 @@ void poll_store_for(Store& store, std::int64_t ms) {
 Result<double> plain_write_p99_us(const std::string& path, std::int64_t ms) {
   const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_DSYNC | O_CLOEXEC, 0600));
   if (!file.valid()) return os_error(errno, "cannot create", path);
-  const std::string block(4096, 'x');
+  const std::string block(RecordValues(4096).next());
   const auto write = [&]() -> Status {
     if (::pwrite(file.get(), block.data(), block.size(), 0) >= 0) return {};
     return os_error(errno, "cannot write", path);

@@ -40,7 +40,7 @@ Status fill_for_restart(const RestartWork& work, const StoreLogs& logs, SlowDisk
 }
 
 /// Fails unless the logs hold `records` records.
-Status open_and_append_to_all(Store& store, std::int64_t records) {
+Status open_and_append_to_all(Store& store, std::int64_t records, BatchSource& batches) {
   const std::vector<OpenOutcome> outcomes = store.open_logs(nullptr);
   std::int64_t found = 0;
   for (const OpenOutcome& outcome : outcomes) {
@@ -52,12 +52,10 @@ Status open_and_append_to_all(Store& store, std::int64_t records) {
   Status status;
   std::size_t pending = outcomes.size();
   for (const OpenOutcome& outcome : outcomes) {
-    (*outcome.log)
-        ->append(BatchSource(AppendWork(), 0).next().bytes, {},
-                 [&](const Result<AppendResult>& result) {
-                   if (!result.ok()) status = result.status();
-                   --pending;
-                 });
+    (*outcome.log)->append(batches.next().bytes, {}, [&](const Result<AppendResult>& result) {
+      if (!result.ok()) status = result.status();
+      --pending;
+    });
   }
   while (pending > 0)
     store.poll(1'000'000);
@@ -101,9 +99,10 @@ Result<Outcome> measure_restart_round(const SlowDiskOptions& device, const Resta
   ONCELOG_TRY(work.step == RestartStep::kCleanStart ? logs.store->close() : disk->lose_power());
   logs = {};
   ONCELOG_TRY(disk->remount(device.file_system));
+  BatchSource batches(AppendWork(), 0);
   return time_on_disk(*disk, [&]() -> Status {
     ONCELOG_TRY_ASSIGN(logs.store, Store::open(store));
-    return open_and_append_to_all(*logs.store, records);
+    return open_and_append_to_all(*logs.store, records, batches);
   });
 }
 

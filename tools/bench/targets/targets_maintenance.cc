@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <thread>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/keyed_log.h"
+#include "tools/bench/workloads/record_values.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -106,9 +108,9 @@ Result<Outcome> measure_compaction_throughput(const TargetOptions& options) {
   {
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                        io->files().open(source, OpenMode::kCreate));
-    const std::vector<std::byte> piece(static_cast<std::size_t>(kBytesPerMib), std::byte{'x'});
+    RecordValues pieces(kBytesPerMib);
     for (std::int64_t at = 0; at < first.result.bytes_read; at += kBytesPerMib)
-      ONCELOG_TRY(file->write_at(at, piece));
+      ONCELOG_TRY(file->write_at(at, std::as_bytes(std::span(pieces.next()))));
     ONCELOG_TRY(file->sync());
   }
   Result<Outcome> outcome = measure_pairs(

@@ -27,6 +27,7 @@
 #include "tools/bench/workloads/fill_log.h"
 #include "tools/bench/workloads/journal_progress.h"
 #include "tools/bench/workloads/many_logs.h"
+#include "tools/bench/workloads/record_values.h"
 #include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
@@ -97,7 +98,7 @@ Result<Outcome> measure_stalled_disk(const TargetOptions& options) {
 Result<double> one_flush_us(const std::string& path) {
   const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (!file.valid()) return os_error(errno, "cannot create", path);
-  const std::string block(4096, 'x');
+  const std::string block(RecordValues(4096).next());
   Histogram latency;
   for (int i = 0; i < 100; ++i) {
     const std::int64_t begin_ns = real_clock().now_ns();

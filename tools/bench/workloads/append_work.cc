@@ -21,24 +21,6 @@ TimestampMs wall_now_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
-/// Alternates 32 random bytes with 32 repeated ones.
-std::string make_value(std::size_t bytes, std::uint64_t seed) {
-  std::mt19937_64 random(seed);
-  std::string value(bytes, 'x');
-  for (std::size_t i = 0; i < bytes; ++i) {
-    if (i / 32 % 2 == 0) value[i] = static_cast<char>(random());
-  }
-  return value;
-}
-
-Buffer build(RecordBatchOptions options, const std::vector<std::string>& values) {
-  RecordBatchBuilder batch(options);
-  const TimestampMs now = wall_now_ms();
-  for (const std::string& value : values)
-    batch.add({.timestamp_ms = now, .value = value});
-  return std::move(batch).finish();
-}
-
 }  // namespace
 
 Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const std::string& topic,
@@ -93,16 +75,19 @@ BatchSource::BatchSource(const AppendWork& work, std::size_t caller)
       next_log_(caller % static_cast<std::size_t>(work.partitions)),
       random_(static_cast<std::uint32_t>(caller + 1)),
       sequences_(static_cast<std::size_t>(work.partitions)),
-      uncommitted_(static_cast<std::size_t>(work.partitions)) {
-  for (std::int64_t i = 0; i < work.records; ++i) {
-    values_.push_back(make_value(static_cast<std::size_t>(work.record_bytes),
-                                 caller * 1'000'003 + static_cast<std::uint64_t>(i)));
-  }
-  if (!work.transactional) plain_ = build({.codec = work.codec}, values_);
-}
+      uncommitted_(static_cast<std::size_t>(work.partitions)),
+      values_(work.record_bytes, caller),
+      plain_(work.transactional
+                 ? nullptr
+                 : BatchCycle::shared({work.records, work.record_bytes, work.codec})),
+      next_plain_(plain_ ? plain_->start_of(caller) : 0) {}
 
 Buffer BatchSource::data_batch(std::size_t log) {
-  if (!work_.transactional) return Buffer::copy_of(plain_.bytes());
+  if (plain_) {
+    Buffer batch = Buffer::copy_of(plain_->batch(next_plain_++));
+    prefetch_value(plain_->batch(next_plain_));
+    return batch;
+  }
   RecordBatchOptions options;
   options.producer = producer_;
   options.base_sequence = sequences_[log];
@@ -112,7 +97,11 @@ Buffer BatchSource::data_batch(std::size_t log) {
   const std::int64_t next = std::int64_t{sequences_[log]} + work_.records;
   sequences_[log] =
       static_cast<Sequence>(next % (std::int64_t{std::numeric_limits<Sequence>::max()} + 1));
-  return build(options, values_);
+  RecordBatchBuilder batch(options);
+  const TimestampMs now = wall_now_ms();
+  for (std::int64_t i = 0; i < work_.records; ++i)
+    batch.add({.timestamp_ms = now, .value = values_.next()});
+  return std::move(batch).finish();
 }
 
 std::size_t BatchSource::choose_log() {

@@ -11,6 +11,8 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/store.h"
 
+#include "tools/bench/workloads/batch_cycle.h"
+#include "tools/bench/workloads/record_values.h"
 #include "tools/common/io_files.h"
 
 namespace oncelog::tools::bench {
@@ -23,7 +25,7 @@ enum class LogChoice : std::uint8_t {
 
 struct AppendWork {
   std::int64_t partitions = 1;
-  std::int64_t record_bytes = 1024;  ///< of each record's value; half of it compresses well
+  std::int64_t record_bytes = 1024;  ///< of each record's value
   std::int64_t records = 1;          ///< per batch
   Codec codec = Codec::kNone;
   Durability durability = Durability::kDurable;
@@ -82,7 +84,7 @@ Buffer commit_marker(const ProducerIdentity& producer);
 /// The batches of one caller. Transactional ones must be appended in order.
 class BatchSource {
  public:
-  /// `caller` determines the producer and the first log.
+  /// `caller` determines the producer and the first log. Construct it before a measurement.
   BatchSource(const AppendWork& work, std::size_t caller);
   ReadyBatch next();
 
@@ -92,12 +94,13 @@ class BatchSource {
 
   const AppendWork work_;
   const ProducerIdentity producer_;
-  std::vector<std::string> values_;
-  Buffer plain_;  // copied for each append if there are no sequence numbers
   std::size_t next_log_;
   std::mt19937 random_;
   std::vector<Sequence> sequences_;        // by log
   std::vector<std::int64_t> uncommitted_;  // batches of the open transaction, by log
+  RecordValues values_;
+  std::shared_ptr<const BatchCycle> plain_;  // null if the batches have sequence numbers
+  std::size_t next_plain_;
 };
 
 }  // namespace oncelog::tools::bench

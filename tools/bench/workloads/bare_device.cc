@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "storage/io/os_error.h"
+#include "tools/bench/workloads/record_values.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -24,8 +25,9 @@ BareDevice::BareDevice(TemporaryDirectory directory, std::int64_t append_bytes)
     : directory_(std::move(directory)),
       append_bytes_(append_bytes),
       group_max_(std::max<std::int64_t>(kBareGroupBytes / append_bytes, 1)),
-      memory_(static_cast<std::size_t>(group_max_ * append_bytes) + 2 * kBareBlockBytes,
-              std::byte{'x'}) {}
+      memory_(static_cast<std::size_t>(group_max_ * append_bytes) + 2 * kBareBlockBytes) {
+  RecordValues::fill(memory_);
+}
 
 Result<BareDevice> BareDevice::prepare(const std::string& parent, std::int64_t append_bytes) {
   ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,

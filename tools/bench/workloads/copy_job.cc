@@ -8,6 +8,8 @@
 #include "oncelog/oncelog.h"
 #include "oncelog/table.h"
 
+#include "tools/bench/workloads/record_values.h"
+
 namespace oncelog::tools::bench {
 namespace {
 
@@ -48,10 +50,10 @@ Result<RunFigures> run_copy_job(const Backend& backend, const CopyJob& job) {
   // Nobody frees disk space for a benchmark. This limits only the backoff, not a slow disk.
   options.delivery_timeout_ms = 1000;
   ONCELOG_TRY_ASSIGN(const auto producer, Producer::open(backend, options));
-  const std::string value(static_cast<std::size_t>(job.record_bytes), 'x');
+  RecordValues values(job.record_bytes);
   ONCELOG_TRY(producer->begin());
   for (std::int64_t i = 0; i < job.input_records(); ++i)
-    ONCELOG_TRY(producer->send(input, {.value = value}));
+    ONCELOG_TRY(producer->send(input, {.value = values.next()}));
   ONCELOG_TRY(producer->commit());
 
   ONCELOG_TRY_ASSIGN(

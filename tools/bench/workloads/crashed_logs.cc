@@ -19,6 +19,7 @@
 #include "oncelog/store.h"
 
 #include "index/sidecar.h"
+#include "tools/bench/workloads/record_values.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -44,10 +45,10 @@ LogOptions log_options(std::int64_t segment_bytes) {
 class Filler {
  public:
   explicit Filler(std::int64_t batch_bytes)
-      : value_(static_cast<std::size_t>(std::max<std::int64_t>(batch_bytes - 80, 1)), 'x') {}
+      : values_(std::max<std::int64_t>(batch_bytes - 80, 1)) {}
 
   Status append(Log& log, std::int64_t bytes) {
-    const auto batch_bytes = static_cast<std::int64_t>(value_.size()) + 80;
+    const auto batch_bytes = static_cast<std::int64_t>(values_.value_bytes()) + 80;
     for (std::int64_t done = 0; done < bytes && !failed_; done += batch_bytes) {
       while (in_flight_ > kInFlightBytesMax)
         std::this_thread::yield();
@@ -69,11 +70,11 @@ class Filler {
     options.producer = {.id = n % kProducers, .epoch = 0};
     options.base_sequence = static_cast<Sequence>(n / kProducers);
     RecordBatchBuilder batch(options);
-    batch.add({.timestamp_ms = 1'700'000'000'000 + n, .value = value_});
+    batch.add({.timestamp_ms = 1'700'000'000'000 + n, .value = values_.next()});
     return std::move(batch).finish();
   }
 
-  std::string value_;
+  RecordValues values_;
   std::int64_t count_ = 0;
   std::atomic<std::int64_t> in_flight_{0};
   std::atomic<bool> failed_{false};

@@ -4,7 +4,17 @@
 #include <algorithm>
 #include <cstring>
 
+#include "tools/bench/workloads/record_values.h"
+
 namespace oncelog::tools::bench {
+namespace {
+
+const RecordValues& event_values() {
+  static const RecordValues values(kEventBytesMax);
+  return values;
+}
+
+}  // namespace
 
 std::optional<std::string> event_work_problem(const EventStoreWork& work) {
   if (work.callers < 1 || work.streams / 2 < work.callers) {
@@ -38,7 +48,8 @@ std::vector<EventPhase> event_phases() {
 void fill_event(std::string& event, const StreamVersion& at) {
   const std::array<std::uint64_t, 2> head{at.stream, static_cast<std::uint64_t>(at.version)};
   static_assert(sizeof head == kEventBytesMin);
-  std::memset(event.data(), 'a' + static_cast<int>((head[0] + head[1]) % 26), event.size());
+  const std::size_t position = RecordValues::start_of(at.stream) + head[1] * event.size();
+  event_values().slice(position, event.size()).copy(event.data(), event.size());
   std::memcpy(event.data(), head.data(), sizeof head);
 }
 
@@ -68,7 +79,9 @@ std::optional<std::string> EventCheck::problem() const {
 EventScript::EventScript(const EventStoreWork& work)
     : event_bytes_(work.event_bytes),
       streams_(static_cast<std::size_t>(work.streams)),
-      random_(static_cast<std::size_t>(work.callers)) {}
+      random_(static_cast<std::size_t>(work.callers)) {
+  event_values();  // generates them before the first measured call
+}
 
 void EventScript::begin(const EventPhase& phase) {
   phase_ = phase;

@@ -62,7 +62,7 @@ struct EventCall {
   StreamVersion second = {};  ///< only for kAtomic
 };
 
-/// Overwrites `event` with bytes that identify `at`. REQUIRES: it has at least kEventBytesMin.
+/// Overwrites `event` with bytes that identify `at`. REQUIRES: its size is valid for an event.
 void fill_event(std::string& event, const StreamVersion& at);
 
 /// Compares the events that an engine returns with those from `first` up to `version_end`.

@@ -54,17 +54,17 @@ Buffer abort_of(ProducerId producer) {
 
 }  // namespace
 
-Buffer batch_of_shape(const FillShape& shape, RecordBatchBuilder builder) {
-  const std::string value(static_cast<std::size_t>(shape.value_bytes), 'x');
+Buffer batch_of_shape(const FillShape& shape, RecordValues& values, RecordBatchBuilder builder) {
   for (std::int64_t i = 0; i < shape.records; ++i)
-    builder.add({.timestamp_ms = 0, .value = value});
+    builder.add({.timestamp_ms = 0, .value = values.next()});
   return std::move(builder).finish();
 }
 
 Status fill_log(Log& log, const FillShape& shape) {
   BatchAppender appender(log);
+  RecordValues values(shape.value_bytes);
   for (std::int64_t done = 0; done < shape.bytes;) {
-    Buffer batch = batch_of_shape(shape);
+    Buffer batch = batch_of_shape(shape, values);
     done += static_cast<std::int64_t>(batch.size());
     ONCELOG_TRY(appender.add(std::move(batch)));
   }
@@ -74,11 +74,13 @@ Status fill_log(Log& log, const FillShape& shape) {
 Status fill_transactions(Log& log, const FillShape& shape) {
   const ProducerIdentity producer{.id = 1, .epoch = 0};
   BatchAppender appender(log);
+  RecordValues values(shape.value_bytes);
   for (std::int64_t i = 0, done = 0; done < shape.bytes; ++i) {
     Buffer batch = batch_of_shape(
-        shape, RecordBatchBuilder({.producer = producer,
-                                   .base_sequence = static_cast<Sequence>(i * shape.records),
-                                   .transactional = true}));
+        shape, values,
+        RecordBatchBuilder({.producer = producer,
+                            .base_sequence = static_cast<Sequence>(i * shape.records),
+                            .transactional = true}));
     done += static_cast<std::int64_t>(batch.size());
     ONCELOG_TRY(appender.add(std::move(batch)));
     const ControlType outcome = i % 10 == 0 ? ControlType::kAbort : ControlType::kCommit;

@@ -6,6 +6,8 @@
 #include "oncelog/log.h"
 #include "oncelog/record_batch.h"
 
+#include "tools/bench/workloads/record_values.h"
+
 namespace oncelog::tools::bench {
 
 struct FillShape {
@@ -14,7 +16,9 @@ struct FillShape {
   std::int64_t value_bytes = 1 << 10;  ///< per record
 };
 
-Buffer batch_of_shape(const FillShape& shape, RecordBatchBuilder builder = RecordBatchBuilder());
+/// REQUIRES: `values` have the shape's size.
+Buffer batch_of_shape(const FillShape& shape, RecordValues& values,
+                      RecordBatchBuilder builder = RecordBatchBuilder());
 
 /// Appends batches as a replica does: many at a time. Fastest with Durability::kWritten.
 Status fill_log(Log& log, const FillShape& shape);

@@ -8,7 +8,6 @@
 #include <future>
 #include <mutex>
 #include <random>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,7 +20,7 @@
 namespace oncelog::tools::bench {
 namespace {
 
-constexpr std::size_t kMixedValueBytesMax = 256 << 10;
+constexpr std::int64_t kMixedValueBytesMax = 256 << 10;
 constexpr std::int64_t kTailingPollsPerSecond = 500;
 constexpr std::int64_t kColdFetchesPerSecond = 10;
 
@@ -64,15 +63,13 @@ class TailingConsumer {
 /// One idempotent producer. Log i gets a share of 1 / (i + 1) of the first one's appends.
 class UnevenProducer {
  public:
-  UnevenProducer(const StoreLogs& target, TailingConsumer& consumer)
+  UnevenProducer(const StoreLogs& target, TailingConsumer& consumer, RecordValues& values)
       : logs_(target.logs),
         consumer_(consumer),
         sequences_(logs_.size()),
         choose_log_(logs_.size(), 0.5, static_cast<double>(logs_.size()) + 0.5,
                     [](double rank) { return 1 / rank; }),
-        values_(kMixedValueBytesMax, ' ') {
-    std::ranges::generate(values_, [this] { return static_cast<char>(random_()); });
-  }
+        values_(values) {}
 
   void append(std::function<void(Status)> done) {
     constexpr std::uint32_t kKeys = 1'000;
@@ -82,7 +79,7 @@ class UnevenProducer {
     RecordBatchBuilder batch({.producer = producer_of(0), .base_sequence = sequence});
     batch.add({.timestamp_ms = std::int64_t{std::time(nullptr)} * 1'000,
                .key = std::to_string(random_() % kKeys),
-               .value = std::string_view(values_).substr(0, bytes)});
+               .value = values_.next(bytes)});
     Log& log = *logs_[index];
     log.append(std::move(batch).finish(), {},
                [this, &log, then = std::move(done)](const Result<AppendResult>& result) {
@@ -98,7 +95,7 @@ class UnevenProducer {
   std::mt19937 random_{static_cast<std::uint32_t>(logs_.size())};
   std::discrete_distribution<std::size_t> choose_log_;
   std::lognormal_distribution<double> choose_bytes_{std::log(1024.0), 1.5};
-  std::string values_;
+  RecordValues& values_;
 };
 
 /// Reads the start of the log from the disk, once its first segment is sealed.
@@ -146,13 +143,14 @@ Result<StoreLogs> create_mixed_logs(const std::string& directory, std::int64_t c
 }
 
 MixedLoads::MixedLoads(const LoadTimes& times)
-    : appends(real_clock(), times),
+    : values(kMixedValueBytesMax),
+      appends(real_clock(), times),
       tailing_polls(real_clock(), {kTailingPollsPerSecond, times.warm_up_ms, times.run_ms}),
       cold_fetches(real_clock(), {kColdFetchesPerSecond, times.warm_up_ms, times.run_ms}) {}
 
 Result<MixedResult> run_mixed_load(const StoreLogs& target, MixedLoads& loads) {
   TailingConsumer consumer;
-  UnevenProducer producer(target, consumer);
+  UnevenProducer producer(target, consumer, loads.values);
   auto tailing = std::async(std::launch::async, [&] { return consumer.run(loads.tailing_polls); });
   auto cold = std::async(std::launch::async, [&] {
     return fetch_old_segments(*target.logs.front(), loads.cold_fetches);

@@ -9,6 +9,7 @@
 
 #include "tools/bench/measure/load.h"
 #include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/record_values.h"
 
 namespace oncelog::tools::bench {
 
@@ -19,6 +20,7 @@ inline constexpr std::int64_t kMixedRecordBytes = 3'140;
 struct MixedLoads {
   explicit MixedLoads(const LoadTimes& times);
 
+  RecordValues values;  ///< generated before the schedules begin
   Load appends;
   Load tailing_polls;
   Load cold_fetches;

@@ -19,6 +19,7 @@ Result<RunFigures> time_fetches_of(Log& log, const TimedFetches& work, FetchKind
   if (kind == FetchKind::kCommitted) request.isolation = Isolation::kReadCommitted;
   FetchBuffer buffer;
   std::mt19937_64 random(1);
+  RecordValues values(work.shape.value_bytes);
   Histogram latency;
   std::int64_t bytes = 0;
   const std::int64_t device_bytes = device_bytes_read();
@@ -26,7 +27,7 @@ Result<RunFigures> time_fetches_of(Log& log, const TimedFetches& work, FetchKind
   do {
     request.offset = log.offsets().log_end;
     if (kind == FetchKind::kTailing) {
-      ONCELOG_TRY(log.append(batch_of_shape(work.shape), {}).status());
+      ONCELOG_TRY(log.append(batch_of_shape(work.shape, values), {}).status());
     } else {
       request.offset = std::uniform_int_distribution<Offset>(0, request.offset - 1)(random);
       ONCELOG_TRY(evict_clean_files(evicted));
