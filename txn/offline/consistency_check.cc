@@ -10,6 +10,7 @@
 #include "oncelog/inspect.h"
 
 #include "recovery/inspect/journal_cache.h"
+#include "txn/offline/offline_load.h"
 #include "txn/records/offset_records.h"
 
 namespace oncelog {
@@ -26,13 +27,15 @@ std::optional<std::string> find_dependency(FileSystem& files,
                                            const std::vector<std::string>& partitions) {
   JournalCache cached(files);
   for (const std::string& path : partitions) {
-    const Result<PartitionInspector> log = PartitionInspector::open(cached, path);
-    if (!log.ok() || log->offsets().log_end == 0) continue;
-    const TopicPartition name = log->directory().name.value_or(TopicPartition());
+    // The transactions of an expired producer still tie the partition to others.
+    const auto loaded = load_offline_log(cached, path, {}, ExpiredProducers::kKept);
+    if (!loaded.ok() || (*loaded)->log.log_end == 0) continue;
+    const TopicPartition name = (*loaded)->directory.name.value_or(TopicPartition());
     if (name.topic == kOffsetsLogTopic) return to_string(name) + " has group offsets";
-    const Result<LogState> state = log->state();
-    if (state.ok() && std::ranges::any_of(state->producers, is_transactional_producer))
-      return to_string(name) + " has transactions";
+    for (const auto& [producer_id, entry] : (*loaded)->log.producers.producers()) {
+      if (is_transactional_producer(describe_producer(producer_id, entry)))
+        return to_string(name) + " has transactions";
+    }
   }
   return std::nullopt;
 }

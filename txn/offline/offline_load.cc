@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <limits>
 #include <utility>
 
 #include "recovery/analysis/trusted_segments.h"
@@ -25,9 +26,9 @@ void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_waterma
 }
 
 Result<OfflineLog> load_through(const PartitionView& view, const PartitionDirectory& directory,
-                                const InspectOptions& options) {
+                                const InspectOptions& options, ExpiredProducers expired) {
   FileSystem& files = view.files();
-  RecoverOptions recover = offline_recover_options(files, directory.path);
+  RecoverOptions recover = inspection_options(files, directory.path, expired);
   recover.trusts_sealed_segments = options.trusts_sealed_segments;
   for (;; recover.trusts_sealed_segments = false) {
     ONCELOG_TRY_ASSIGN(LoadedLog log, load_read_only(files, directory.path,
@@ -39,6 +40,16 @@ Result<OfflineLog> load_through(const PartitionView& view, const PartitionDirect
 }
 
 }  // namespace
+
+RecoverOptions inspection_options(FileSystem& files, const std::string& path,
+                                  ExpiredProducers expired) {
+  RecoverOptions recover = offline_recover_options(files, path);
+  if (expired == ExpiredProducers::kKept) return recover;
+  // Every producer is then old enough for a snapshot to have omitted it, and no other one expires.
+  recover.now_ms = std::numeric_limits<TimestampMs>::max();
+  recover.purpose = LoadPurpose::kMaintenance;
+  return recover;
+}
 
 void apply_checkpoints(OfflineLog& loaded, const InspectOptions& options) {
   LoadedLog& log = loaded.log;
@@ -83,11 +94,12 @@ Status confirm_segments(const OfflineLog& loaded) {
 }
 
 Result<std::shared_ptr<OfflineLog>> load_offline_log(FileSystem& files, const std::string& path,
-                                                     const InspectOptions& options) {
+                                                     const InspectOptions& options,
+                                                     ExpiredProducers expired) {
   std::shared_ptr<OfflineLog> loaded;
   const auto load = [&](const PartitionDirectory& now,
                         const PartitionView& view) -> Result<FaultPlaces> {
-    ONCELOG_TRY_ASSIGN(OfflineLog log, load_through(view, now, options));
+    ONCELOG_TRY_ASSIGN(OfflineLog log, load_through(view, now, options, expired));
     loaded = std::make_shared<OfflineLog>(std::move(log));
     ONCELOG_TRY(confirm_segments(*loaded));
     FaultPlaces faults;

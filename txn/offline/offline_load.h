@@ -1,6 +1,7 @@
 // Loads a partition read-only, while its writer may be running.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -10,9 +11,20 @@
 
 namespace oncelog {
 
+/// What a load does with a producer that a later snapshot omits, unless its transaction is open.
+enum class ExpiredProducers : std::uint8_t {
+  kDropped,  ///< as by Kafka, which starts from its newest snapshot
+  kKept,
+};
+
+/// The options of `load_read_only` for an inspection.
+RecoverOptions inspection_options(FileSystem& files, const std::string& path,
+                                  ExpiredProducers expired);
+
 /// See PartitionInspector::open.
-Result<std::shared_ptr<OfflineLog>> load_offline_log(FileSystem& files, const std::string& path,
-                                                     const InspectOptions& options);
+Result<std::shared_ptr<OfflineLog>> load_offline_log(
+    FileSystem& files, const std::string& path, const InspectOptions& options,
+    ExpiredProducers expired = ExpiredProducers::kDropped);
 
 /// Sets the offsets from the log and its checkpoints, and adds to the log's report the records that
 /// are missing below the high watermark or from the journal.

@@ -183,7 +183,7 @@ Result<std::vector<AbortedTxnInfo>> aborted_transactions(FileSystem& files,
 Result<LogState> offline_state(FileSystem& files, const OfflineLog& loaded) {
   LogState state = without_producers(loaded, loaded.log.log_end);
   add_producers(state, loaded.log.producers);
-  ONCELOG_TRY(add_skipped_batches(files, loaded, state.producers));
+  ONCELOG_TRY(complete_cached_batches(files, loaded, state.producers));
   ONCELOG_TRY_ASSIGN(state.aborted_txns, aborted_transactions(files, loaded));
   return state;
 }

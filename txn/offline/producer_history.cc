@@ -10,7 +10,7 @@
 #include "index/producer_snapshot.h"
 #include "recovery/plan/segment_seek.h"
 #include "storage/segment/file_names.h"
-#include "txn/log/state/recovery_options.h"
+#include "txn/offline/offline_load.h"
 
 namespace oncelog {
 namespace {
@@ -18,6 +18,19 @@ namespace {
 /// The search includes the oldest known batch, because a snapshot can give it a marker's timestamp.
 Offset search_end_of(const ProducerInfo* producer) {
   return producer->batches.front().last_offset + 1;
+}
+
+/// Sorted by producer id. Nothing if the log has no valid snapshot at `offset`.
+Result<std::optional<ProducerList>> load_sorted_snapshot(FileSystem& files, const LoadedLog& log,
+                                                         Offset offset) {
+  if (!std::ranges::binary_search(log.snapshots, offset)) return std::optional<ProducerList>();
+  Result<ProducerList> saved = load_producer_snapshot(
+      files, log.directory + '/' + file_name(FileKind::kSnapshot, offset), offset);
+  if (!saved.ok() && saved.error().code == ErrorCode::kDamaged)
+    return std::optional<ProducerList>();
+  ONCELOG_TRY(saved.status());
+  std::ranges::sort(*saved, {}, &ProducerList::value_type::first);
+  return std::optional(std::move(saved).value());
 }
 
 class HistorySearch {
@@ -102,12 +115,10 @@ class HistorySearch {
 
   /// The snapshot at the first segment has each producer's last batch in the deleted ones.
   Status add_deleted_batches(Offset first) {
-    if (searched_.empty() || !std::ranges::binary_search(log_.snapshots, first)) return {};
-    ONCELOG_TRY_ASSIGN(
-        const ProducerList saved,
-        load_producer_snapshot(files_, log_.directory + '/' + file_name(FileKind::kSnapshot, first),
-                               first));
-    for (const auto& [producer_id, entry] : saved) {
+    if (searched_.empty()) return {};
+    ONCELOG_TRY_ASSIGN(const auto saved, load_sorted_snapshot(files_, log_, first));
+    if (!saved) return {};
+    for (const auto& [producer_id, entry] : *saved) {
       const auto producer = searched_.find(producer_id);
       if (producer != searched_.end() && producer->second->epoch == entry.epoch)
         prepend(describe_producer(producer_id, entry).batches, *producer->second);
@@ -120,12 +131,75 @@ class HistorySearch {
   std::unordered_map<ProducerId, ProducerInfo*> searched_;
 };
 
+/// A producer that has expired starts again at sequence 0, and its earlier batches cannot be
+/// retried.
+void drop_batches_before_restart(ProducerInfo& producer) {
+  std::vector<ProducerInfo::Batch>& batches = producer.batches;
+  const auto restart =
+      std::ranges::find(batches.rbegin(), batches.rend(), 0, &ProducerInfo::Batch::first_sequence);
+  if (restart != batches.rend()) batches.erase(batches.begin(), restart.base() - 1);
+}
+
+/// Drops the batches from before a producer's expiry, which the snapshots between them show.
+Status drop_expired_batches(FileSystem& files, const LoadedLog& log,
+                            std::span<ProducerInfo* const> producers) {
+  for (const Offset offset : log.snapshots) {
+    const auto spans = [offset](const ProducerInfo* producer) {
+      return producer->batches.front().last_offset < offset &&
+             producer->batches.back().last_offset >= offset;
+    };
+    if (std::ranges::none_of(producers, spans)) continue;
+    ONCELOG_TRY_ASSIGN(const auto saved, load_sorted_snapshot(files, log, offset));
+    if (!saved) continue;
+    for (ProducerInfo* const producer : producers) {
+      if (!spans(producer)) continue;
+      const std::optional<ProducerEntry> entry = find_producer(*saved, producer->producer_id);
+      if (entry && entry->batch_count > 0) continue;
+      std::erase_if(producer->batches, [offset](const ProducerInfo::Batch& batch) {
+        return batch.last_offset < offset;
+      });
+    }
+  }
+  return {};
+}
+
+/// Whether the oldest batch may come from a snapshot that was written after a marker.
+bool may_have_marker_timestamp(const LoadedLog& log, const ProducerInfo& producer) {
+  const std::vector<ProducerInfo::Batch>& batches = producer.batches;
+  if (batches.empty()) return false;
+  const auto snapshot = std::ranges::upper_bound(log.snapshots, batches.front().last_offset);
+  if (snapshot == log.snapshots.end()) return false;
+  if (batches.size() > 1) return *snapshot <= batches[1].last_offset;
+  // A log can have very many producers that wrote one batch and no marker.
+  return producer.coordinator_epoch != kNoCoordinatorEpoch || batches.front().first_sequence != 0;
+}
+
+/// Leaves `batch` unchanged if compaction has removed it.
+Status read_batch_timestamp(FileSystem& files, const LoadedLog& log, const LoadedSegment& segment,
+                            ProducerInfo::Batch& batch) {
+  ONCELOG_TRY_ASSIGN(const auto file,
+                     files.open(log.directory + '/' + segment.log_file, OpenMode::kRead));
+  SegmentScanner scanner(
+      *file, {.begin = find_position(files, indexed_segment(*file, segment), {batch.last_offset}),
+              .end = segment.summary.size,
+              .segment_base = segment.summary.base_offset,
+              .headers_only = true,
+              .chunk_bytes = 8 << 10});
+  for (;;) {
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> found, scanner.next());
+    if (!found || found->header.last_offset() > batch.last_offset) return {};
+    if (found->header.last_offset() < batch.last_offset) continue;
+    batch.timestamp = found->header.max_timestamp;
+    return {};
+  }
+}
+
 Status take_batches_from_full_scan(FileSystem& files, const OfflineLog& loaded,
                                    std::span<ProducerInfo* const> producers) {
   const std::string& path = loaded.directory.path;
   ONCELOG_TRY_ASSIGN(const LoadedLog full,
                      load_read_only(files, path, loaded.view.checkpointed_state(loaded.directory),
-                                    offline_recover_options(files, path)));
+                                    inspection_options(files, path, ExpiredProducers::kDropped)));
   for (ProducerInfo* const producer : producers) {
     const std::optional<ProducerEntry> entry = full.producers.find(producer->producer_id);
     // A running broker may have appended since the first load.
@@ -135,8 +209,6 @@ Status take_batches_from_full_scan(FileSystem& files, const OfflineLog& loaded,
   }
   return {};
 }
-
-}  // namespace
 
 Status add_skipped_batches(FileSystem& files, const OfflineLog& loaded,
                            std::span<ProducerInfo> producers) {
@@ -150,6 +222,7 @@ Status add_skipped_batches(FileSystem& files, const OfflineLog& loaded,
   if (incomplete.empty()) return {};
   std::ranges::sort(incomplete, {}, search_end_of);
   ONCELOG_TRY(HistorySearch(files, log).run(incomplete));
+  ONCELOG_TRY(drop_expired_batches(files, log, incomplete));
   const Offset cleaned_end = read_cleaner_checkpoint(files, log.directory).value_or(kUnlimited);
   const auto may_lack_removed_batches = [&](const ProducerInfo* producer) {
     const ProducerInfo::Batch& oldest = producer->batches.front();
@@ -160,6 +233,45 @@ Status add_skipped_batches(FileSystem& files, const OfflineLog& loaded,
       std::ranges::none_of(incomplete, may_lack_removed_batches))
     return {};
   return take_batches_from_full_scan(files, loaded, incomplete);
+}
+
+/// A snapshot gives a producer's last batch the timestamp of a later marker. This takes it from the
+/// batch's header instead, or from the oldest snapshot if the batch is deleted.
+Status correct_oldest_timestamps(FileSystem& files, const LoadedLog& log,
+                                 std::span<ProducerInfo> producers) {
+  std::vector<ProducerInfo*> deleted;
+  for (ProducerInfo& producer : producers) {
+    if (!may_have_marker_timestamp(log, producer)) continue;
+    ProducerInfo::Batch& oldest = producer.batches.front();
+    const auto segment =
+        std::ranges::upper_bound(log.segments, oldest.last_offset, {}, &LoadedSegment::next_offset);
+    if (oldest.last_offset < log.segments.front().summary.base_offset) {
+      deleted.push_back(&producer);
+    } else if (segment != log.segments.end()) {
+      ONCELOG_TRY(read_batch_timestamp(files, log, *segment, oldest));
+    }
+  }
+  if (deleted.empty()) return {};
+  ONCELOG_TRY_ASSIGN(const auto saved,
+                     load_sorted_snapshot(files, log, log.segments.front().summary.base_offset));
+  if (!saved) return {};
+  for (ProducerInfo* const producer : deleted) {
+    ProducerInfo::Batch& oldest = producer->batches.front();
+    const std::optional<ProducerEntry> entry = find_producer(*saved, producer->producer_id);
+    if (entry && entry->batch_count > 0 && entry->cached().back().last_offset == oldest.last_offset)
+      oldest.timestamp = entry->cached().back().timestamp;
+  }
+  return {};
+}
+
+}  // namespace
+
+Status complete_cached_batches(FileSystem& files, const OfflineLog& loaded,
+                               std::span<ProducerInfo> producers) {
+  if (loaded.log.report.sidecar_used) return {};
+  ONCELOG_TRY(add_skipped_batches(files, loaded, producers));
+  std::ranges::for_each(producers, drop_batches_before_restart);
+  return correct_oldest_timestamps(files, loaded.log, producers);
 }
 
 }  // namespace oncelog

@@ -1,6 +1,7 @@
 // Random appends, and a reader that counts bytes and describes all that it sees.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -69,6 +70,15 @@ class RandomAppends {
     }
     must_append(log, std::move(builder).finish());
   }
+  /// Call after an expiry. Some of the producers that the log has forgotten return at sequence 0.
+  void restart_expired(Log& log) {
+    const LogState state = log.state().value();
+    for (ProducerId id = 0; Writer & writer : writers_) {
+      const bool is_known =
+          std::ranges::count(state.producers, id++, &ProducerInfo::producer_id) > 0;
+      if (!is_known && below(2) == 0) writer.sequence = 0;
+    }
+  }
 
  private:
   struct Writer {
@@ -98,7 +108,6 @@ inline std::string records_text(const PartitionInspector& log, const RecordReadO
   return text + (next.ok() ? "next " + std::to_string(*next) : to_string(next.error())) + '\n';
 }
 
-/// Without the timestamp of a producer's oldest batch, for which a snapshot may have a marker's.
 inline std::string state_text(const LogState& state) {
   std::ostringstream out;
   out << "offsets " << state.log_start << ' ' << state.first_unstable_offset << ' '
@@ -107,8 +116,8 @@ inline std::string state_text(const LogState& state) {
     out << "producer " << one.producer_id << ' ' << one.epoch << ' ' << one.coordinator_epoch << ' '
         << one.last_timestamp << ' ' << one.txn_first_offset;
     for (const ProducerInfo::Batch& batch : one.batches) {
-      out << " [" << batch.first_sequence << ' ' << batch.last_sequence << ' ' << batch.last_offset;
-      if (&batch != &one.batches.front()) out << ' ' << batch.timestamp;
+      out << " [" << batch.first_sequence << ' ' << batch.last_sequence << ' ' << batch.last_offset
+          << ' ' << batch.timestamp;
     }
     out << '\n';
   }

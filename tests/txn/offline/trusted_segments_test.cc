@@ -13,6 +13,7 @@
 
 #include "index/text_files.h"
 #include "tests/txn/offline/reader_support.h"
+#include "txn/offline/offline_load.h"
 
 namespace oncelog::testing {
 namespace {
@@ -32,6 +33,12 @@ class KafkaPartition {
       ASSERT_OK(log_->roll());
     }
   }
+  /// Expires the producers whose last append precedes the previous call.
+  void expire_idle_producers() {
+    sim_.io().clock().advance_ms(LogOptions().producer_expiration_ms * 2 / 3);
+    expired_ += log_->expire_producers().value();
+  }
+  bool has_expired_producers() const { return expired_ > 0; }
   void stop() {
     log_.reset();
     ASSERT_OK(sim_.store().close());
@@ -60,13 +67,20 @@ class KafkaPartition {
   SimStore sim_{disk_};
   std::shared_ptr<Log> log_;
   CountingReader reader_{disk_};
+  std::size_t expired_ = 0;
 };
 
-void write_random_log(Log& log, RandomAppends& random, bool compacts) {
+void write_random_log(KafkaPartition& partition, RandomAppends& random, bool compacts) {
+  Log& log = partition.log();
+  const bool expires = random.below(3) > 0;
   LeaderEpoch epoch = 0;
   for (std::int64_t segments = 3 + random.below(8); segments > 0; --segments) {
-    for (std::int64_t batches = 1 + random.below(30); batches > 0; --batches)
+    for (std::int64_t batches = 1 + random.below(30); batches > 0; --batches) {
       random.append(log);
+      if (!expires || random.below(12) > 0) continue;
+      partition.expire_idle_producers();
+      random.restart_expired(log);
+    }
     if (random.below(3) == 0) {
       ASSERT_OK(log.assign_leader_epoch(++epoch));
       random.append(log);
@@ -123,6 +137,7 @@ void expect_same_times(const PartitionInspector& log, RandomAppends& random) {
 TEST(TrustedSegments, RandomDirectoriesLookAsAfterAFullScan) {
   int skipping = 0;
   int with_aborts = 0;
+  int with_expiry = 0;
   int with_skipped_open_txn = 0;
   for (std::uint64_t seed = 1; seed <= 150 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
@@ -132,8 +147,9 @@ TEST(TrustedSegments, RandomDirectoriesLookAsAfterAFullScan) {
     options.cleanup_compact = seed % 4 == 0;
     options.cleaner_memory_bytes_max = 16 << 10;
     options.delete_retention_ms = 0;
+    options.retention_ms = -1;
     KafkaPartition partition(options);
-    write_random_log(partition.log(), random, options.cleanup_compact);
+    write_random_log(partition, random, options.cleanup_compact);
     partition.stop();
     if (random.below(2) == 0) crash_kafka(partition, random);
 
@@ -150,12 +166,61 @@ TEST(TrustedSegments, RandomDirectoriesLookAsAfterAFullScan) {
     EXPECT_EQ(full.recovery_report().trusted_end, 0);
     skipping += static_cast<int>(trusted_end > 0);
     with_aborts += static_cast<int>(trusted_end > 0 && !state.aborted_txns.empty());
+    with_expiry += static_cast<int>(trusted_end > 0 && partition.has_expired_producers());
     with_skipped_open_txn +=
         static_cast<int>(!state.open_txns.empty() && state.open_txns[0].first_offset < trusted_end);
   }
   EXPECT_GT(skipping, 90);
   EXPECT_GT(with_aborts, 50);
+  EXPECT_GT(with_expiry, 50);
   EXPECT_GT(with_skipped_open_txn, 30);
+}
+
+/// Producer 7 commits a transaction and expires, and producer 8 does not expire.
+void write_expired_producer(KafkaPartition& partition) {
+  must_append(partition.log(), make_batch({7, 0, 0, 1, true}));
+  must_append(partition.log(), make_marker(7, 0, ControlType::kCommit), as_coordinator());
+  partition.append_segments(1, 1);
+  partition.expire_idle_producers();
+  must_append(partition.log(), make_batch({8, 0, 0}));
+  partition.expire_idle_producers();
+  partition.append_segments(1, 1);
+  partition.stop();
+}
+
+TEST(TrustedSegments, NoReaderListsAProducerThatALaterSnapshotOmits) {
+  KafkaPartition partition;
+  write_expired_producer(partition);
+
+  for (const InspectOptions& options : {InspectOptions{}, kTrusting}) {
+    const LogState state = partition.reader().open(options).state().value();
+    ASSERT_EQ(state.producers.size(), 1U);
+    EXPECT_EQ(state.producers[0].producer_id, 8);
+  }
+}
+
+TEST(TrustedSegments, TheLoadOfACopyKeepsExpiredProducers) {
+  KafkaPartition partition;
+  write_expired_producer(partition);
+
+  const auto loaded =
+      load_offline_log(partition.reader().files(), kReadPartition, {}, ExpiredProducers::kKept);
+  EXPECT_TRUE(loaded.value()->log.producers.find(7).has_value());
+}
+
+TEST(TrustedSegments, ACachedBatchHasItsOwnTimestampAndNotItsMarkers) {
+  KafkaPartition partition;
+  must_append(partition.log(), make_batch({7, 0, 0, 1, true, kNow}));
+  must_append(partition.log(), make_end_txn_marker({7, 0}, {ControlType::kCommit, 0}, kNow + 5),
+              as_coordinator());
+  partition.append_segments(2, 1);
+  partition.stop();
+
+  for (const InspectOptions& options : {InspectOptions{}, kTrusting}) {
+    const ProducerInfo producer = partition.reader().open(options).state()->producers.at(0);
+    EXPECT_EQ(producer.last_timestamp, kNow + 5);
+    EXPECT_EQ(producer.batches.at(0).timestamp, kNow);
+  }
 }
 
 TEST(TrustedSegments, BytesReadDoNotGrowWithTheSizeOfSealedSegments) {
