@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "storage/base/assert.h"
@@ -13,20 +15,26 @@
 namespace oncelog {
 namespace {
 
+/// The end position that the length field at `position` claims, or `position` if the file ends.
+Result<std::int64_t> end_by_length_field(File& file, std::int64_t position) {
+  std::array<std::byte, kBatchLogOverheadBytes> head{};
+  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(position, head));
+  if (got < head.size()) return position;
+  const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
+  return position + std::max<std::int64_t>(length, 0) + std::int64_t{kBatchLogOverheadBytes};
+}
+
+/// For the other kinds, the length field is itself invalid or unchecked.
+bool has_usable_length(const InvalidBatch& invalid) {
+  return invalid.kind == InvalidReason::kCrc || invalid.kind == InvalidReason::kTruncated ||
+         invalid.kind == InvalidReason::kHeader;
+}
+
 /// The end position that the invalid batch's length field claims, or its start if the length is
 /// unusable.
 Result<std::int64_t> claimed_end(File& file, const InvalidBatch& invalid) {
-  // For the other kinds, the length field is itself invalid or unchecked.
-  if (invalid.kind != InvalidReason::kCrc && invalid.kind != InvalidReason::kTruncated &&
-      invalid.kind != InvalidReason::kHeader) {
-    return invalid.position;
-  }
-  std::array<std::byte, kBatchLogOverheadBytes> head{};
-  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(invalid.position, head));
-  if (got < head.size()) return invalid.position;
-  const auto length = load_be<std::int32_t>(head, 8);
-  return invalid.position + std::max<std::int64_t>(length, 0) +
-         std::int64_t{kBatchLogOverheadBytes};
+  if (!has_usable_length(invalid)) return invalid.position;
+  return end_by_length_field(file, invalid.position);
 }
 
 /// Whether the batch at `begin` has a valid CRC if it ends at `end`, whatever its length field.
@@ -77,12 +85,6 @@ Result<Found> search_after_invalid(const OpenSegment& segment, const TailQuery& 
   // Valid batches may be followed by more invalid bytes. Those within the first invalid batch may
   // be the value of one of its records; any others belong to the log.
   const bool has_unchained = probe.unchained_batches > 0 && probe.unchained_position >= claimed;
-  bool is_next = has_unchained;
-  if (!is_next && probe.unchained_batches > 0) {  // the length field may have been raised
-    ONCELOG_TRY_ASSIGN(
-        is_next, has_valid_crc(*segment.log, query.invalid.position, probe.unchained_position));
-  }
-  out.next_position = is_next ? probe.unchained_position : probe.position;
   if (probe.outcome == ProbeOutcome::kFound) {
     out.resume_position = probe.position;
     return Found{true, false, probe.chain_end};
@@ -116,7 +118,85 @@ Result<Found> search_later_segment(const OpenSegment& segment, const TailQuery& 
   return found.valid ? found : out;
 }
 
+/// Nothing if the segment ends at `position`, or has a valid batch there.
+Result<std::optional<InvalidBatch>> invalid_batch_at(const OpenSegment& segment,
+                                                     std::int64_t position, Offset expected) {
+  SegmentScanner scanner(*segment.log, {.begin = position,
+                                        .end = segment.size,
+                                        .segment_base = segment.base_offset,
+                                        .expected_offset = expected,
+                                        .chunk_bytes = kBatchHeaderBytes});
+  ONCELOG_TRY(scanner.next());
+  return scanner.invalid_batch();
+}
+
+/// Searches the batches that start within `bytes` after the invalid one. They may end anywhere in
+/// the segment: if the search ignored a batch that extends further, it would continue in its
+/// records.
+Result<ProbeResult> probe_starts(const OpenSegment& segment, const InvalidBatch& invalid,
+                                 std::int64_t bytes) {
+  return find_valid_batch_after(*segment.log, invalid.position,
+                                {.search_bytes_max = bytes,
+                                 .expected_offset_min = invalid.expected_offset,
+                                 .segment_base = segment.base_offset,
+                                 .end = segment.size});
+}
+
+/// The first batch with a valid CRC after the invalid one, or the segment's size. A probe reads all
+/// batches that it finds, so its range grows; otherwise many invalid batches take quadratic time.
+Result<std::int64_t> find_valid_crc(const OpenSegment& segment, const InvalidBatch& invalid) {
+  for (std::int64_t bytes = 4096;; bytes *= 16) {
+    ONCELOG_TRY_ASSIGN(const ProbeResult probe, probe_starts(segment, invalid, bytes));
+    if (probe.unchained_batches > 0) return probe.unchained_position;
+    if (probe.outcome == ProbeOutcome::kFound) return probe.position;
+    if (invalid.position + bytes >= segment.size) return segment.size;
+  }
+}
+
+/// Nothing unless the invalid batch's length field is too high, so that the log's next batch starts
+/// before `claimed`. `is_boundary`: another batch starts there, or the segment ends.
+Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment,
+                                                      const InvalidBatch& invalid,
+                                                      std::int64_t claimed, bool is_boundary) {
+  const std::optional<std::int64_t> none;
+  const OpenSegment range{segment.base_offset, segment.log, is_boundary ? claimed : segment.size};
+  ONCELOG_TRY_ASSIGN(const std::int64_t first, find_valid_crc(range, invalid));
+  if (first >= std::min(claimed, range.size)) return none;
+  ONCELOG_TRY_ASSIGN(const bool ends_there, has_valid_crc(*segment.log, invalid.position, first));
+  if (ends_there) return std::optional(first);
+  if (is_boundary) return none;
+  // More than its length is corrupt. Unlike batches in a record, real ones reach the segment's end.
+  ONCELOG_TRY_ASSIGN(const ProbeResult probe,
+                     probe_starts(segment, invalid, claimed - invalid.position - 1));
+  return probe.outcome == ProbeOutcome::kFound ? std::optional(probe.position) : none;
+}
+
 }  // namespace
+
+Result<std::int64_t> find_next_batch(const OpenSegment& segment, InvalidBatch invalid) {
+  const Offset expected = invalid.expected_offset;
+  if (invalid.kind == InvalidReason::kOffsetOrder) {  // the previous base offset may be the fault
+    ONCELOG_TRY_ASSIGN(const auto again, invalid_batch_at(segment, invalid.position, expected));
+    if (!again) return invalid.position;
+  }
+  while (invalid.kind != InvalidReason::kZeros) {
+    ONCELOG_TRY_ASSIGN(const std::int64_t claimed,
+                       end_by_length_field(*segment.log, invalid.position));
+    if (claimed == invalid.position) break;
+    ONCELOG_TRY_ASSIGN(std::optional<InvalidBatch> next,
+                       invalid_batch_at(segment, std::min(claimed, segment.size), expected));
+    const bool is_boundary = next ? next->kind == InvalidReason::kCrc : claimed <= segment.size;
+    if (!is_boundary && !has_usable_length(invalid)) return find_valid_crc(segment, invalid);
+    ONCELOG_TRY_ASSIGN(const auto before,
+                       find_batch_before(segment, invalid, claimed, is_boundary));
+    if (before) return *before;
+    if (!next) return std::min(claimed, segment.size);
+    invalid = *std::move(next);
+    if (!is_boundary && invalid.kind != InvalidReason::kZeros)
+      return find_valid_crc(segment, invalid);
+  }
+  return segment.size;
+}
 
 Result<TailProbe> probe_tail(std::span<const OpenSegment> segments, const TailQuery& query) {
   ONCELOG_ASSERT(!segments.empty());

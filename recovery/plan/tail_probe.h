@@ -26,7 +26,6 @@ struct TailProbe {
   bool valid = false;          ///< a valid batch follows
   bool within_window = false;  ///< and all such batches end within W bytes of the invalid one
   std::int64_t resume_position = -1;  ///< where valid batches resume in the same segment, or -1
-  std::int64_t next_position = -1;    ///< likewise, but more invalid bytes may follow those batches
 };
 
 struct TailQuery {
@@ -39,5 +38,9 @@ struct TailQuery {
 /// search reaches its limit, the result is valid but not within the window. REQUIRES: `segments` is
 /// not empty.
 Result<TailProbe> probe_tail(std::span<const OpenSegment> segments, const TailQuery& query);
+
+/// The position of the first valid batch after `invalid` that is not part of a record, or the
+/// segment's size. More invalid bytes may follow that batch. Errors: I/O errors.
+Result<std::int64_t> find_next_batch(const OpenSegment& segment, InvalidBatch invalid);
 
 }  // namespace oncelog

@@ -2,12 +2,10 @@
 #include "txn/internal/segment_file_scanner.h"
 
 #include <algorithm>
-#include <array>
 #include <string>
 
 #include "recovery/plan/segment_seek.h"
 #include "recovery/plan/tail_probe.h"
-#include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/offline/offline_state.h"
@@ -41,31 +39,6 @@ std::int64_t find_valid_batch(FileSystem& files, const IndexedSegment& segment,
       {.begin = position, .segment_base = segment.base_offset, .chunk_bytes = kBatchHeaderBytes});
   const Result<std::optional<ScannedBatch>> batch = scanner.next();
   return batch.ok() && *batch ? position : 0;
-}
-
-/// The first valid batch after `invalid`, or the segment's end. A probe reads up to the last run of
-/// valid batches, so it gets a growing range; otherwise many corrupt batches take quadratic time.
-Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBatch& invalid) {
-  if (invalid.kind == InvalidReason::kOffsetOrder) {  // the previous base offset may be the fault
-    SegmentScanner again(*segment.log, {.begin = invalid.position,
-                                        .end = segment.size,
-                                        .segment_base = segment.base_offset,
-                                        .expected_offset = invalid.expected_offset,
-                                        .chunk_bytes = kBatchHeaderBytes});
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, again.next());
-    if (batch) return invalid.position;
-  }
-  // A range that ends within the invalid batch would take batches in its values for real ones.
-  std::array<std::byte, kBatchLogOverheadBytes> head{};
-  ONCELOG_TRY(segment.log->read_at(invalid.position, head));
-  const std::int64_t length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
-  for (std::int64_t bytes = std::max<std::int64_t>(length, 0) + (64 << 10);; bytes *= 2) {
-    const std::int64_t end = std::min(segment.size, invalid.position + bytes);
-    const std::array<OpenSegment, 1> range{{{segment.base_offset, segment.log, end}}};
-    ONCELOG_TRY_ASSIGN(const TailProbe after, probe_tail(range, {invalid, kNoLeaderEpoch, -1}));
-    if (after.next_position > invalid.position) return after.next_position;
-    if (end == segment.size) return end;
-  }
 }
 
 }  // namespace
