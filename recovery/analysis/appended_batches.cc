@@ -28,12 +28,12 @@ Result<bool> has_written_header(File& file, const SegmentScanner& scanner) {
   return header != BatchHeaderBytes{};
 }
 
-Result<bool> extend_active_segment(FileSystem& files, Replay& replay, LoadedLog& log) {
+Result<bool> extend_active_segment(const AppendedBatchHooks& hooks, Replay& replay,
+                                   LoadedLog& log) {
   LoadedSegment& active = log.segments.back();
-  const std::string path = log.directory + '/' + active.log_file;
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, hooks.open(active));
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  ONCELOG_TRY(check_segment_size(stat, path));
+  ONCELOG_TRY(check_segment_size(stat, file->path()));
   SegmentScanner scanner(*file, {.begin = active.summary.size,
                                  .end = stat.size,
                                  .segment_base = active.summary.base_offset,
@@ -41,16 +41,18 @@ Result<bool> extend_active_segment(FileSystem& files, Replay& replay, LoadedLog&
   SegmentBuild build(active.summary, std::move(active.offset_index), std::move(active.time_index),
                      {});
   std::vector<AbortedTxn> aborted;
-  for (;;) {
+  while (scanner.position() < stat.size) {
     ONCELOG_TRY_ASSIGN(const bool is_written, has_written_header(*file, scanner));
     if (!is_written) break;
-    scanner.set_chunk_bytes(growing_chunk_bytes(scanner.position() - active.summary.size));
+    // The last read continues into the zero-fill, so the reads grow slowly.
+    scanner.set_chunk_bytes(growing_chunk_bytes((scanner.position() - active.summary.size) / 4));
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
     if (!batch) break;
     const BatchHeader& header = batch->header;
     // Compaction may have emptied or removed a marker, or the base offset is corrupt.
     if (header.base_offset != build.next_offset() || header.record_count == 0) return false;
     build.add(*batch);
+    hooks.on_batch(active.summary.base_offset, *batch);
     replay.add(*batch, aborted);
     if (header.leader_epoch >= 0) add_epoch(log.epochs, {header.leader_epoch, header.base_offset});
   }
@@ -87,13 +89,14 @@ void release_sealed_indexes(LoadedLog& log) {
 
 }  // namespace
 
-Result<bool> load_appended_batches(FileSystem& files, const CheckpointedState& checkpointed,
+Result<bool> load_appended_batches(const AppendedBatchHooks& hooks,
+                                   const CheckpointedState& checkpointed,
                                    std::span<const SegmentFiles> rolled, LoadedLog& log) {
   Replay replay({.producers = {}, .high_watermark = checkpointed.high_watermark.value_or(0)});
   replay.state() = std::move(log.producers);
   if (!rolled.empty()) release_sealed_indexes(log);
   for (;; rolled = rolled.subspan(1)) {
-    ONCELOG_TRY_ASSIGN(const bool is_extended, extend_active_segment(files, replay, log));
+    ONCELOG_TRY_ASSIGN(const bool is_extended, extend_active_segment(hooks, replay, log));
     if (!is_extended) return false;
     if (rolled.empty()) break;
     const SegmentFiles& next = rolled.front();

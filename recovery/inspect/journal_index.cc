@@ -20,6 +20,10 @@ Result<JournalReader> open_journal_in_use(const std::shared_ptr<File>& file) {
   return JournalReader::open(file);
 }
 
+bool is_entry_of(const JournalEntry& entry, const TopicPartition& name) {
+  return entry.partition == name.partition && entry.topic == name.topic;
+}
+
 }  // namespace
 
 Result<std::vector<JournalNumber>> find_journals(FileSystem& files, const std::string& data_dir) {
@@ -32,9 +36,9 @@ Result<std::vector<JournalNumber>> find_journals(FileSystem& files, const std::s
   return std::vector<JournalNumber>();
 }
 
-Result<IndexedPartition> JournalIndex::find(const TopicPartition& name) {
+Result<IndexedPartition> JournalIndex::find(const TopicPartition& name, EncodedEntries* copies) {
   const MutexLock lock(mutex_);
-  ONCELOG_TRY(update_all());
+  ONCELOG_TRY(update_all({&name, copies}));
   IndexedPartition out;
   for (const auto& [number, journal] : journals_) {
     if (out.corruption.ok()) out.corruption = journal.corruption;
@@ -48,7 +52,7 @@ Result<IndexedPartition> JournalIndex::find(const TopicPartition& name) {
 
 Result<std::set<TopicPartition>> JournalIndex::partitions() {
   const MutexLock lock(mutex_);
-  ONCELOG_TRY(update_all());
+  ONCELOG_TRY(update_all({}));
   std::set<TopicPartition> names;
   for (const auto& [number, journal] : journals_) {
     ONCELOG_TRY(journal.corruption);
@@ -58,7 +62,7 @@ Result<std::set<TopicPartition>> JournalIndex::partitions() {
   return names;
 }
 
-Status JournalIndex::update_all() {
+Status JournalIndex::update_all(Copies copies) {
   ONCELOG_TRY_ASSIGN(const std::vector<JournalNumber> numbers, find_journals(files_, data_dir_));
   // After an error nothing is kept, because a scan may have stopped inside a frame.
   std::map<JournalNumber, Journal> known = std::exchange(journals_, {});
@@ -78,7 +82,7 @@ Status JournalIndex::update_all() {
     }
     ONCELOG_TRY(file.status());
     Journal& journal = updated[number] = std::move(known[number]);
-    Status status = update(*file, journal);
+    Status status = update(*file, journal, copies);
     if (status.ok()) continue;
     if (status.error().code != ErrorCode::kDamaged) return status;
     journal = {};
@@ -88,9 +92,25 @@ Status JournalIndex::update_all() {
   return {};
 }
 
-/// Reads the header before and after each scan. If the second one has not passed the frame at which
-/// the scan ended or found corruption, that frame was not being overwritten.
-Status JournalIndex::update(const std::shared_ptr<File>& file, Journal& journal) const {
+/// Continues an earlier scan of an intact journal with the header that it had. False if there is
+/// none.
+Result<bool> JournalIndex::scan_before_header(const std::shared_ptr<File>& file, Journal& journal,
+                                              Copies& copies) const {
+  if (journal.file == nullptr || !journal.corruption.ok() ||
+      journal.next_sequence < journal.header.sequence_end)
+    return false;
+  ONCELOG_TRY_ASSIGN(JournalReader reader, JournalReader::reopen(file, journal.header));
+  ONCELOG_TRY_ASSIGN(const bool has_more,
+                     reader.resume(journal.next_position, journal.next_sequence));
+  if (has_more) ONCELOG_TRY(scan(reader, journal, copies));
+  return true;
+}
+
+/// Reads the header after each scan. If it has not passed the frame at which the scan ended or
+/// found corruption, that frame was not being overwritten.
+Status JournalIndex::update(const std::shared_ptr<File>& file, Journal& journal,
+                            Copies& copies) const {
+  ONCELOG_TRY_ASSIGN(const bool was_continued, scan_before_header(file, journal, copies));
   std::optional<std::uint64_t> written_end;  // above all frames that existed at the first attempt
   for (bool has_scanned = false;; has_scanned = true) {
     ONCELOG_TRY_ASSIGN(JournalReader reader, open_journal_in_use(file));
@@ -103,12 +123,15 @@ Status JournalIndex::update(const std::shared_ptr<File>& file, Journal& journal)
     const bool continues =
         is_known && header.start_sequence <= std::min(journal.next_sequence, journal.first_lost);
     if (continues) {
+      const std::int64_t scanned_end = journal.next_position;
       journal.advance_to(header);
-      if (has_scanned) return {};
-      ONCELOG_TRY_ASSIGN(const bool has_more,
-                         reader.resume(journal.next_position, journal.next_sequence));
       const bool is_behind =
           journal.next_sequence < header.sequence_end && journal.first_lost == kNoLoss;
+      const bool is_current = was_continued && !is_behind && !reader.is_truncated() &&
+                              journal.next_position == scanned_end;
+      if (has_scanned || is_current) return {};
+      ONCELOG_TRY_ASSIGN(const bool has_more,
+                         reader.resume(journal.next_position, journal.next_sequence));
       if (!has_more && !is_behind) continue;
     } else {
       // A roll can move the header past all the frames that the previous lookup found.
@@ -117,7 +140,7 @@ Status JournalIndex::update(const std::shared_ptr<File>& file, Journal& journal)
       if (header.start_sequence >= *written_end) return {};
       if (resumes) ONCELOG_TRY(reader.resume(header.start_position, header.start_sequence));
     }
-    ONCELOG_TRY(scan(reader, journal));
+    ONCELOG_TRY(scan(reader, journal, copies));
   }
 }
 
@@ -137,7 +160,7 @@ void JournalIndex::Journal::advance_to(const JournalHeader& newer) {
 }
 
 /// Stops after one lap at the latest, because the writer may be faster.
-Status JournalIndex::scan(JournalReader& reader, Journal& journal) const {
+Status JournalIndex::scan(JournalReader& reader, Journal& journal, Copies& copies) const {
   if (reader.is_truncated()) {
     journal.corruption =
         make_error(ErrorCode::kDamaged,
@@ -152,7 +175,7 @@ Status JournalIndex::scan(JournalReader& reader, Journal& journal) const {
     for (;;) {
       ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next_in_chunk());
       if (!entry) break;
-      add(reader, *entry, journal);
+      add(reader, *entry, journal, copies);
     }
     journal.next_position = reader.next_position();
     journal.next_sequence = reader.sequence() + 1;
@@ -168,14 +191,27 @@ Status JournalIndex::scan(JournalReader& reader, Journal& journal) const {
   return {};
 }
 
-void JournalIndex::add(const JournalReader& reader, const JournalEntry& entry,
-                       Journal& journal) const {
-  if (only_ && (entry.partition != only_->partition || entry.topic != only_->topic)) return;
+void JournalIndex::add(const JournalReader& reader, const JournalEntry& entry, Journal& journal,
+                       Copies& copies) const {
+  if (only_ && !is_entry_of(entry, *only_)) return;
   const std::span<const std::byte> head = JournalReader::head_of(entry);
-  journal.entries[{std::string(entry.topic), entry.partition}][entry.topic_id].push_back(
-      {reader.sequence(), reader.position_of(entry), entry.segment_base, entry.position,
-       xxh3_64(head), xxh3_64(entry.batches), static_cast<std::uint32_t>(entry.batches.size()),
-       static_cast<std::uint16_t>(head.size()), entry.kind == JournalEntry::Kind::kVoid});
+  const IndexedEntry indexed{reader.sequence(),
+                             reader.position_of(entry),
+                             entry.segment_base,
+                             entry.position,
+                             entry.end_offset,
+                             xxh3_64(head),
+                             xxh3_64(entry.batches),
+                             static_cast<std::uint32_t>(entry.batches.size()),
+                             static_cast<std::uint16_t>(head.size()),
+                             entry.kind == JournalEntry::Kind::kVoid};
+  journal.entries[{std::string(entry.topic), entry.partition}][entry.topic_id].push_back(indexed);
+  if (copies.entries == nullptr || !is_entry_of(entry, *copies.name)) return;
+  const std::span<const std::byte> bytes(head.data(), head.size() + entry.batches.size());
+  copies.bytes_left -= std::ssize(bytes);
+  if (copies.bytes_left >= 0)
+    copies.entries->try_emplace({indexed.head_hash, indexed.batches_hash}, bytes.begin(),
+                                bytes.end());
 }
 
 }  // namespace oncelog

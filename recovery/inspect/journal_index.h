@@ -9,6 +9,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <map>
@@ -34,6 +35,7 @@ struct IndexedEntry {
   std::int64_t journal_position = 0;
   Offset segment_base = 0;
   std::int64_t segment_position = 0;
+  Offset end_offset = 0;
   std::uint64_t head_hash = 0;  ///< of the fields and the topic
   std::uint64_t batches_hash = 0;
   std::uint32_t batches_bytes = 0;
@@ -43,6 +45,9 @@ struct IndexedEntry {
   std::int64_t journal_end() const { return journal_position + head_bytes + batches_bytes; }
   friend bool operator==(const IndexedEntry&, const IndexedEntry&) = default;
 };
+
+/// Encoded entries, by the hashes of their head and their batches.
+using EncodedEntries = std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<std::byte>>;
 
 /// The entries of one log in one journal, oldest first.
 struct IndexedLog {
@@ -62,8 +67,9 @@ class JournalIndex {
   JournalIndex(FileSystem& files, std::string data_dir, std::optional<TopicPartition> only = {})
       : files_(files), data_dir_(std::move(data_dir)), only_(std::move(only)) {}
 
+  /// Adds up to 32 MiB of the partition's entries that it reads to `copies`, unless that is null.
   /// Errors: I/O errors.
-  Result<IndexedPartition> find(const TopicPartition& name);
+  Result<IndexedPartition> find(const TopicPartition& name, EncodedEntries* copies = nullptr);
   /// The partitions that have entries. Errors: kDamaged if a journal is corrupt; I/O errors.
   Result<std::set<TopicPartition>> partitions();
 
@@ -82,10 +88,20 @@ class JournalIndex {
     void advance_to(const JournalHeader& newer);
   };
 
-  Status update_all() ONCELOG_REQUIRES(mutex_);
-  Status update(const std::shared_ptr<File>& file, Journal& journal) const;
-  Status scan(JournalReader& reader, Journal& journal) const;
-  void add(const JournalReader& reader, const JournalEntry& entry, Journal& journal) const;
+  /// Where a lookup copies the entries of one partition.
+  struct Copies {
+    const TopicPartition* name = nullptr;
+    EncodedEntries* entries = nullptr;  // null: nothing is copied
+    std::int64_t bytes_left = std::int64_t{32} << 20;
+  };
+
+  Status update_all(Copies copies) ONCELOG_REQUIRES(mutex_);
+  Result<bool> scan_before_header(const std::shared_ptr<File>& file, Journal& journal,
+                                  Copies& copies) const;
+  Status update(const std::shared_ptr<File>& file, Journal& journal, Copies& copies) const;
+  Status scan(JournalReader& reader, Journal& journal, Copies& copies) const;
+  void add(const JournalReader& reader, const JournalEntry& entry, Journal& journal,
+           Copies& copies) const;
 
   FileSystem& files_;
   const std::string data_dir_;

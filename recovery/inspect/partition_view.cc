@@ -16,17 +16,18 @@ namespace oncelog {
 namespace {
 
 /// Returns false if an entry was overwritten before it could be read.
-Result<bool> replay_indexed_log(FileSystem& files, const std::string& directory,
+Result<bool> replay_indexed_log(FileSystem& files, const PartitionDirectory& partition,
                                 const IndexedLog& log, PatchedFileSystem& view,
                                 JournalFindings& findings, KnownEntries* known) {
-  StoredPlace unshared;
   ONCELOG_TRY_ASSIGN(const std::vector<IndexedEntry> needed,
-                     select_needed_entries(files, directory, log.entries,
-                                           known != nullptr ? known->stored : unshared));
-  ONCELOG_TRY_ASSIGN(auto excerpt,
-                     read_journal_excerpt(*log.journal, needed,
-                                          known != nullptr ? &known->last_excerpt : nullptr));
+                     known != nullptr
+                         ? select_unknown_entries(files, partition, log.entries, *known)
+                         : select_needed_entries(files, partition.path, log.entries));
+  ONCELOG_TRY_ASSIGN(
+      auto excerpt,
+      read_journal_excerpt(*log.journal, needed, known != nullptr ? &known->copies : nullptr));
   if (!excerpt) return false;
+  if (needed.empty()) return true;
   const Result<JournalReplay> replayed = view.replay(std::move(*excerpt));
   if (!replayed.ok()) {
     if (replayed.error().code != ErrorCode::kDamaged) return replayed.error();
@@ -65,18 +66,19 @@ Status drop_deleted_logs(FileSystem& files, const PartitionDirectory& partition,
 Result<bool> try_patching(FileSystem& files, JournalIndex& index,
                           const PartitionDirectory& partition, PatchedFileSystem& view,
                           JournalFindings& findings, KnownEntries* known) {
-  ONCELOG_TRY_ASSIGN(IndexedPartition found, index.find(*partition.name));
+  EncodedEntries* const copies = known != nullptr ? &known->copies : nullptr;
+  ONCELOG_TRY_ASSIGN(IndexedPartition found, index.find(*partition.name, copies));
   ONCELOG_TRY(drop_deleted_logs(files, partition, found.logs));
+  if (known != nullptr && found.logs.size() != 1) *std::exchange(known, nullptr) = {};
   for (const IndexedLog& log : found.logs) {
     ONCELOG_TRY_ASSIGN(const bool is_read,
-                       replay_indexed_log(files, partition.path, log, view, findings,
-                                          found.logs.size() == 1 ? known : nullptr));
+                       replay_indexed_log(files, partition, log, view, findings, known));
     if (!is_read) return false;
   }
   const bool has_effect = view.has_patches(partition.path) || !findings.corruption.ok();
   if (!found.corruption.ok()) findings.corruption = found.corruption;
   if (!has_effect) return true;
-  ONCELOG_TRY_ASSIGN(const IndexedPartition now, index.find(*partition.name));
+  ONCELOG_TRY_ASSIGN(const IndexedPartition now, index.find(*partition.name, copies));
   return std::ranges::all_of(found.logs,
                              [&](const IndexedLog& log) { return is_still_live(log, now); });
 }
@@ -121,7 +123,7 @@ Result<JournalFindings> patch_partition(FileSystem& files, JournalIndex& index,
     if (is_valid.ok() && *is_valid && (findings.corruption.ok() || --sightings_left == 0))
       return findings;
     view.discard(partition.path);
-    if (known != nullptr) *known = {};
+    if (known != nullptr) *std::exchange(known, nullptr) = {};
     if (watch != nullptr) watch->reset();
   }
   return make_error(ErrorCode::kBusy, "the log or its journal changed during each of " +

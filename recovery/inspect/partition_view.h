@@ -30,7 +30,7 @@ inline constexpr int kExactAttemptsMax = 4;
 
 /// What the journals have for one partition.
 struct JournalFindings {
-  std::optional<Offset> durable_end;  ///< of its entries, if it has any
+  std::optional<Offset> durable_end;  ///< of its entries, except those in KnownEntries
   /// kDamaged if a journal is corrupt, or has batches that do not continue the log. Acknowledged
   /// records may then be missing from the view.
   Status corruption;
@@ -51,8 +51,8 @@ class PartitionView {
  public:
   /// The files as they are.
   explicit PartitionView(FileSystem& files) : files_(&files) {}
-  /// Its segments are read through a SegmentWatch. Successive views of a log that only grows can
-  /// share `known`. Errors: those of `patch_partition`.
+  /// Its segments are read through a SegmentWatch. After a first view without `known`, the
+  /// later views of a log that only grows can share one. Errors: those of `patch_partition`.
   static Result<PartitionView> open(FileSystem& files, const PartitionDirectory& partition,
                                     KnownEntries* known = nullptr);
   /// For reading only one segment. Does less work if that segment is sealed and complete.

@@ -69,7 +69,8 @@ FilePatch::FilePatch(const FileStat& before, bool creates_file,
                      std::shared_ptr<OverlayStorage> scratch)
     : before_(before),
       creates_file_(creates_file),
-      overlay_(scratch ? std::move(scratch) : std::make_shared<OverlayStorage>()) {}
+      overlay_(scratch ? std::move(scratch) : std::make_shared<OverlayStorage>()),
+      fitting_(before) {}
 
 FilePatch::FilePatch(std::vector<std::byte> contents) : FilePatch({}, true, nullptr) {
   const Status in_memory = overlay_.write(0, std::move(contents));
@@ -115,8 +116,15 @@ FileStat FilePatch::stat(const FileStat* base) const {
 
 Result<bool> FilePatch::still_fits(File& base) const {
   ONCELOG_TRY_ASSIGN(const FileStat now, base.stat());
-  const bool is_unchanged = now.size == before_.size && now.modified_ms == before_.modified_ms;
+  const MutexLock lock(mutex_);
+  const bool is_unchanged = now.size == fitting_.size && now.modified_ms == fitting_.modified_ms;
   if (is_unchanged || overlay_.extents().empty()) return true;
+  ONCELOG_TRY_ASSIGN(const bool fits, matches_stored_bytes(base, now.size));
+  if (fits) fitting_ = now;
+  return fits;
+}
+
+Result<bool> FilePatch::matches_stored_bytes(File& base, std::int64_t size) const {
   std::vector<std::byte> stored(anchor_.size());
   ONCELOG_TRY_ASSIGN(std::size_t got, base.read_at(anchor_begin_, stored));
   if (got < stored.size() || stored != anchor_) return false;
@@ -124,7 +132,7 @@ Result<bool> FilePatch::still_fits(File& base) const {
   constexpr std::int64_t kPieceBytes = 256 << 10;
   std::vector<std::byte> patched;
   for (const auto& [begin, extent] : overlay_.extents()) {
-    for (std::int64_t at = begin; at < std::min(extent.end, now.size); at += kPieceBytes) {
+    for (std::int64_t at = begin; at < std::min(extent.end, size); at += kPieceBytes) {
       stored.resize(static_cast<std::size_t>(std::min(kPieceBytes, extent.end - at)));
       ONCELOG_TRY_ASSIGN(got, base.read_at(at, stored));
       patched.resize(got);

@@ -11,6 +11,7 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "storage/base/thread_annotations.h"
 #include "storage/internal/file_overlay.h"
 
 namespace oncelog {
@@ -35,11 +36,15 @@ class FilePatch {
   Result<bool> still_fits(File& base) const;
 
  private:
+  Result<bool> matches_stored_bytes(File& base, std::int64_t size) const;
+
   FileStat before_;
   bool creates_file_ = false;
   FileOverlay overlay_;
   std::vector<std::byte> anchor_;  // the bytes just before the first write
   std::int64_t anchor_begin_ = 0;
+  mutable Mutex mutex_;
+  mutable FileStat fitting_ ONCELOG_GUARDED_BY(mutex_);  // the file when the patch last fit it
 };
 
 /// `base` may be null. Unless `is_writable`, writes fail with kPolicyViolation.

@@ -23,6 +23,14 @@ Result<JournalReader> JournalReader::open(const std::shared_ptr<File>& file,
   }
 }
 
+Result<JournalReader> JournalReader::reopen(const std::shared_ptr<File>& file,
+                                            const JournalHeader& header) {
+  JournalReader reader(file);
+  reader.header_ = header;
+  ONCELOG_TRY(reader.update_size());
+  return reader;
+}
+
 /// A concurrent writer may have grown the file.
 Status JournalReader::update_size() {
   ONCELOG_TRY_ASSIGN(const FileStat stat, file_->stat());
@@ -95,9 +103,9 @@ Result<bool> JournalReader::resume(std::int64_t position, std::uint64_t sequence
     Chunk& chunk = chunks_.front();
     ONCELOG_TRY(load(chunk, at, kJournalBlockBytes));
     const std::optional<JournalFrameHeader> header = frame_header_at(at);
-    chunk.bytes = 0;
     if (!chunk.fault.ok() || (header && header->sequence == sequence)) return true;
   }
+  chunks_.front().bytes = 0;
   return false;
 }
 
@@ -155,17 +163,24 @@ void JournalReader::read_ahead() {
   has_read_ahead_ = load(chunks_.at(1), *continuation_, chunk_bytes_, &chunks_.front()).ok();
 }
 
-/// As `find_next_frame` for a resumed reader, which expects few frames. Its reads grow with the
-/// bytes that it has found. Nothing if a block is unreadable or the frame is invalid.
+/// As `find_next_frame` for a resumed reader, which expects few frames. It reads each block once,
+/// and reads ahead by an eighth of the bytes that it has found. Nothing if a block is unreadable or
+/// the frame is invalid.
 Result<std::optional<bool>> JournalReader::find_new_frame() {
   Chunk& chunk = chunks_.front();
+  const Chunk& earlier = chunks_.back();
   for (const std::int64_t at : {position_, kJournalDataBegin}) {
-    ONCELOG_TRY(load(chunk, at, kJournalBlockBytes));
+    const std::int64_t known = earlier.position <= at ? earlier.end() - at : 0;
+    ONCELOG_TRY(load(chunk, at, std::max(known, kJournalBlockBytes), &earlier));
     if (!chunk.fault.ok()) return std::optional<bool>();
     const std::optional<JournalFrameHeader> header = frame_header_at(at);
     if (!header || header->sequence != sequence_) continue;
-    const std::int64_t wanted = std::max(header->bytes, std::min(bytes_read_, chunk_bytes_));
-    if (wanted > kJournalBlockBytes) ONCELOG_TRY(load(chunk, at, wanted));
+    const std::int64_t wanted = std::min(header->bytes + bytes_read_ / 8, chunk_bytes_);
+    if (wanted > chunk.bytes) {
+      Chunk& first_part = chunks_.at(1);
+      std::swap(chunk, first_part);
+      ONCELOG_TRY(load(chunk, at, wanted, &first_part));
+    }
     return try_enter_frame(at, sequence_) ? std::optional(true) : std::nullopt;
   }
   return std::optional(false);

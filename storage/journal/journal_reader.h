@@ -47,6 +47,10 @@ class JournalReader {
   /// Returns kDamaged if neither header block is valid, or a read error.
   static Result<JournalReader> open(const std::shared_ptr<File>& file,
                                     const std::optional<JournalHeader>& frames = {});
+  /// For `resume`, with the header that an earlier reader of the file had. It reads nothing, so the
+  /// caller must then check that the current header has the same generation. Errors: I/O errors.
+  static Result<JournalReader> reopen(const std::shared_ptr<File>& file,
+                                      const JournalHeader& header);
 
   /// A frame with an unreadable block then counts as lost, instead of being an error.
   void skip_unreadable_frames() { skips_unreadable_ = true; }

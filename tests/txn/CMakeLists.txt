@@ -162,9 +162,11 @@ target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support
 # The public API that works on files without a Store.
 oncelog_add_tests(oncelog_offline_tests unit
   offline/follow_and_seek_test.cc
+  offline/follower_reads_test.cc
   offline/healthy_log_test.cc
   offline/inspect_test.cc
   offline/journal_view_test.cc
+  offline/next_batch_test.cc
   offline/recorded_loss_test.cc
   offline/repair_test.cc
   offline/running_writer_test.cc

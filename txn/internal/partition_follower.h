@@ -12,6 +12,7 @@
 namespace oncelog {
 
 struct KnownEntries;
+class SidecarWatch;
 
 /// LIFETIME  the file system must outlive it. THREADS  one at a time. Calls block.
 class PartitionFollower {
@@ -19,8 +20,8 @@ class PartitionFollower {
   PartitionFollower(FileSystem& files, std::string path, const InspectOptions& options)
       : files_(files), path_(std::move(path)), options_(options) {}
 
-  /// As `PartitionInspector::open`. It loads the partition again after any change other than an
-  /// append or a roll, and also if the previous inspector still exists.
+  /// As `PartitionInspector::open`. It loads the partition again after any change of the log other
+  /// than an append or a roll, and also if the previous inspector still exists.
   Result<PartitionInspector> poll();
   /// Makes the next `poll` load the partition again.
   void reset() { loaded_.reset(); }
@@ -28,7 +29,6 @@ class PartitionFollower {
   const OfflineLog* loaded() const { return loaded_.get(); }
 
  private:
-  FileStat stat_sidecar() const;
   Result<bool> update_directory(PartitionDirectory& directory);
   Result<bool> load_appends(OfflineLog& loaded);
 
@@ -36,8 +36,8 @@ class PartitionFollower {
   const std::string path_;
   const InspectOptions options_;
   std::shared_ptr<OfflineLog> loaded_;
-  std::shared_ptr<KnownEntries> known_;  // set while `loaded_` is
-  FileStat sidecar_;                     // before its log start offset was last read
+  std::shared_ptr<KnownEntries> known_;    // set while `loaded_` is
+  std::shared_ptr<SidecarWatch> sidecar_;  // likewise
 };
 
 }  // namespace oncelog

@@ -117,15 +117,18 @@ Status OfflineReader::check_nothing_lost(Offset next, Offset to) const {
 Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& segment, Scan& scan,
                                                         const VisitBatch& visit) {
   const std::string path = loaded_.directory.path + "/" + segment.log_file;
-  ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const auto stored, files_.open(path, OpenMode::kRead));
+  const std::shared_ptr<File> file = with_batch_cache(stored, loaded_.appended, segment.summary);
   ScanOptions options;
   options.segment_base = segment.summary.base_offset;
   options.begin = find_position(files_, indexed_segment(*file, segment), {scan.next});
   options.end = segment.summary.size;
   SegmentScanner scanner(*file, options);
+  // A read from the cache costs one check of the segment, whatever its size.
+  const bool is_cached = !loaded_.appended.find(options.segment_base, options.begin).empty();
   while (true) {
     const Offset expected = scanner.next_offset();
-    scanner.set_chunk_bytes(growing_chunk_bytes(scan.bytes));
+    if (!is_cached) scanner.set_chunk_bytes(growing_chunk_bytes(scan.bytes));
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) break;
     const BatchHeader& header = batch->header;

@@ -8,6 +8,7 @@
 
 #include "recovery/inspect/partition_view.h"
 #include "recovery/plan/recover.h"
+#include "txn/offline/batch_cache.h"
 
 namespace oncelog {
 
@@ -17,7 +18,8 @@ struct OfflineLog {
   PartitionOffsets offsets;
   /// The given or checkpointed high watermark, not clamped to the log.
   std::optional<Offset> known_high_watermark;
-  PartitionView view;  ///< through which `log` was loaded
+  PartitionView view;        ///< through which `log` was loaded
+  BatchCache appended = {};  ///< by a PartitionFollower
 };
 
 ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry);

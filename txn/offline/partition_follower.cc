@@ -3,17 +3,40 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "recovery/analysis/analyse_names.h"
 #include "recovery/analysis/appended_batches.h"
 #include "recovery/analysis/log_start.h"
 #include "recovery/inspect/partition_directory.h"
-#include "recovery/plan/decoded_files.h"
+#include "recovery/inspect/sidecar_watch.h"
 #include "storage/segment/file_names.h"
 #include "txn/offline/offline_load.h"
 
 namespace oncelog {
+namespace {
+
+/// As `load_appended_batches`. It does not read `written` again, and caches the new batches.
+Result<bool> load_new_batches(const std::vector<WrittenBatches>& written,
+                              std::span<const SegmentFiles> rolled, OfflineLog& loaded) {
+  BatchCache journaled;
+  for (const WrittenBatches& batches : written)
+    journaled.add(batches.segment_base, batches.position, batches.bytes);
+  const auto open = [&](const LoadedSegment& segment) -> Result<std::shared_ptr<File>> {
+    ONCELOG_TRY_ASSIGN(
+        std::shared_ptr<File> file,
+        loaded.view.files().open(loaded.log.directory + '/' + segment.log_file, OpenMode::kRead));
+    return with_batch_cache(std::move(file), journaled, segment.summary);
+  };
+  const auto cache = [&loaded](Offset base, const ScannedBatch& batch) {
+    loaded.appended.add(base, batch.position, batch.bytes);
+  };
+  return load_appended_batches({open, cache}, loaded.view.checkpointed_state(loaded.directory),
+                               rolled, loaded.log);
+}
+
+}  // namespace
 
 Result<PartitionInspector> PartitionFollower::poll() {
   // An error has left the log half updated. If it lasts, the new load reports it.
@@ -22,34 +45,29 @@ Result<PartitionInspector> PartitionFollower::poll() {
   if (!is_current.ok() || !*is_current) {
     loaded_.reset();
     known_ = std::make_shared<KnownEntries>();
-    sidecar_ = stat_sidecar();
+    sidecar_ = std::make_shared<SidecarWatch>(files_, path_);
     ONCELOG_TRY_ASSIGN(loaded_, load_offline_log(files_, path_, options_));
   }
   return PartitionInspector(loaded_->view.files(), loaded_);
 }
 
-FileStat PartitionFollower::stat_sidecar() const {
-  const Result<FileStat> stat = files_.stat(path_ + '/' + std::string(kSidecarFile));
-  return stat.ok() ? *stat : FileStat{};
-}
-
 /// As `find_partition`, which would read the sidecar with all its index entries each time. False
-/// unless the high watermark and the recovery point are all that has changed, and have not fallen.
+/// if the log start offset has changed, or the high watermark or the recovery point has fallen.
 Result<bool> PartitionFollower::update_directory(PartitionDirectory& directory) {
-  if (is_data_dir_in_use(files_, directory.data_dir) != directory.in_use) return false;
+  directory.in_use = is_data_dir_in_use(files_, directory.data_dir);
   if (!directory.name || is_broker_directory(to_string(*directory.name))) return true;
   std::vector<std::string> notes;
   const CheckpointedState now =
       read_checkpointed_state(files_, directory.data_dir, *directory.name, notes);
   PartitionCheckpoints& known = directory.checkpoints;
-  if (notes != directory.notes || now.clean != known.clean_shutdown ||
-      now.log_start > known.log_start || now.high_watermark < known.high_watermark ||
-      now.recovery_point < known.recovery_point)
+  if (notes != directory.notes || now.log_start > known.log_start ||
+      now.high_watermark < known.high_watermark || now.recovery_point < known.recovery_point)
     return false;
   known.high_watermark = now.high_watermark;
   known.recovery_point = now.recovery_point;
-  if (const FileStat sidecar = stat_sidecar(); !is_same_version(sidecar, sidecar_)) {
-    sidecar_ = sidecar;
+  known.clean_shutdown = now.clean;
+  ONCELOG_TRY_ASSIGN(const bool may_have_new_start, sidecar_->may_have_new_start());
+  if (may_have_new_start) {
     ONCELOG_TRY_ASSIGN(const auto start, read_log_start(files_, directory.path, now));
     if (start != known.log_start) return false;
   }
@@ -60,6 +78,7 @@ Result<bool> PartitionFollower::update_directory(PartitionDirectory& directory) 
 Result<bool> PartitionFollower::load_appends(OfflineLog& loaded) {
   PartitionDirectory& directory = loaded.directory;
   if (!loaded.log.report.damage.empty()) return false;
+  const auto writer = std::pair(directory.in_use, directory.checkpoints.clean_shutdown);
   ONCELOG_TRY_ASSIGN(const bool is_same_log, update_directory(directory));
   if (!is_same_log) return false;
   ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory, known_.get()));
@@ -71,10 +90,14 @@ Result<bool> PartitionFollower::load_appends(OfflineLog& loaded) {
                                                    &SegmentFiles::log, &LoadedSegment::log_file))
     return false;
   ONCELOG_TRY(confirm_segments(loaded));
-  ONCELOG_TRY_ASSIGN(const bool is_loaded,
-                     load_appended_batches(view.files(), view.checkpointed_state(directory),
-                                           listed.subspan(count), loaded.log));
+  ONCELOG_TRY_ASSIGN(const bool is_loaded, load_new_batches(std::exchange(known_->written, {}),
+                                                            listed.subspan(count), loaded));
   if (!is_loaded) return false;
+  // Once its writer has stopped, an invalid batch is not a write in progress.
+  if (loaded.log.report.verdict != Verdict::kNone &&
+      writer != std::pair(directory.in_use, directory.checkpoints.clean_shutdown))
+    return false;
+  loaded.log.report.clean = directory.checkpoints.clean_shutdown;
   for (const LoadedSegment& segment : std::span(loaded.log.segments).subspan(count - 1))
     ONCELOG_TRY(confirm_segment(view.files(), loaded, segment));
   apply_checkpoints(loaded, options_);

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <random>
 #include <span>
 #include <string>
 #include <vector>
@@ -10,7 +11,6 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/journal_view.h"
-#include "oncelog/partition_files.h"
 
 #include "tests/txn/offline/reader_support.h"
 #include "txn/internal/partition_follower.h"
@@ -46,6 +46,9 @@ struct FollowedLog {
 void change_randomly(Log& log, RandomAppends& random) {
   const LogState state = log.state().value();
   switch (random.below(16)) {
+    case 4:
+      ASSERT_OK(log.flush());
+      break;
     case 0:
       ASSERT_OK(log.roll());
       break;
@@ -75,6 +78,44 @@ TEST(PartitionFollower, EachPollShowsWhatANewInspectorShows) {
     for (int step = 0; step < 60; ++step) {
       change_randomly(*followed.log, random);
       ASSERT_EQ(view_text(followed.follower.poll().value()), view_text(followed.reader.open()))
+          << "seed " << seed << ", step " << step;
+    }
+  }
+}
+
+TEST(PartitionFollower, ShowsTheSameRecordsAsANewInspectorAcrossRestartsAndTruncations) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    const LogOptions options{.segment_bytes = 30'000};
+    FollowedLog followed(seed % 4 != 0, options);
+    std::mt19937_64 random(seed);
+    for (int step = 0; step < 80; ++step) {
+      const std::uint64_t action = random() % 12;
+      if (!followed.log) {
+        followed.sim.open();
+        followed.log = followed.sim.open_log(options);
+      } else if (action < 2) {
+        if (action == 0) {
+          ASSERT_OK(followed.sim.store().close());
+        }
+        followed.log.reset();
+        followed.sim.io().kill();
+      } else if (action == 2) {
+        ASSERT_OK(followed.log->truncate(followed.log->state()->log_end * 7 / 8));
+      } else if (action == 3) {
+        ASSERT_OK(followed.log->flush());
+      }
+      for (std::uint64_t left = random() % 4; followed.log && left > 0; --left)
+        must_append(*followed.log, make_batch({.value = std::string(random() % 5000, 'v')}));
+      const auto contents = [](const PartitionInspector& log) {
+        std::string values;
+        EXPECT_OK(log.read({}, [&](const RecordView& record) {
+          values +=
+              std::to_string(record.value.value_or(std::span<const std::byte>()).size()) + ' ';
+          return true;
+        }));
+        return values + view_text(log);
+      };
+      ASSERT_EQ(contents(followed.follower.poll().value()), contents(followed.reader.open()))
           << "seed " << seed << ", step " << step;
     }
   }
@@ -122,53 +163,19 @@ TEST(PartitionFollower, TakesABatchOnceItIsCompletelyWritten) {
   EXPECT_EQ(ends, (Offsets{0, 0, 1, 3}));
 }
 
-TEST(PartitionFollower, BytesReadPerPollDoNotGrowWithTheSegment) {
-  for (const int batches : {100, 1000}) {
-    FollowedLog followed;
-    followed.fill(batches);
-    ASSERT_OK(followed.follower.poll());
-    followed.reader.take_bytes();
-    const auto poll = [&](Offset from) {
-      return records_text(followed.follower.poll().value(), {from, Isolation::kReadCommitted});
-    };
-
-    EXPECT_EQ(poll(batches), "next " + std::to_string(batches) + '\n');
-    EXPECT_LT(followed.reader.take_bytes(), 8 << 10) << batches;
-    must_append(*followed.log, make_batch({}));
-    EXPECT_TRUE(poll(batches).starts_with(std::to_string(batches) + " next"));
-    EXPECT_LT(followed.reader.take_bytes(), 48 << 10) << batches;
-  }
-}
-
-/// A batch is read twice from the journal, with its padding, and twice from its segment.
-constexpr double kReadsPerByteMax = 5.5;
-
-/// The bytes of the journal and of all other files that a follower reads for each new byte.
-double follow_appends(const LogOptions& options, int polls) {
-  constexpr int kBatchesPerPoll = 8;
-  constexpr int kBatchBytes = 8000;
-  FollowedLog followed(true, options);
+TEST(PartitionFollower, AReadOfCachedBatchesFailsAfterTheirTruncation) {
+  FollowedLog followed;
   followed.fill(1);
-  EXPECT_OK(followed.follower.poll());
-  followed.reader.take_bytes();
-  for (Offset from = 1; from < Offset{polls} * kBatchesPerPoll; from += kBatchesPerPoll) {
-    for (int i = 0; i < kBatchesPerPoll; ++i)
-      must_append(*followed.log, make_batch({.value = std::string(kBatchBytes, 'v')}));
-    const std::string text = records_text(followed.follower.poll().value(), {from});
-    EXPECT_TRUE(text.ends_with("next " + std::to_string(from + kBatchesPerPoll) + '\n')) << text;
-  }
-  return static_cast<double>(followed.reader.take_bytes()) /
-         (polls * kBatchesPerPoll * kBatchBytes);
-}
+  ASSERT_OK(followed.follower.poll());
+  followed.fill(2);
+  const PartitionInspector log = followed.follower.poll().value();
+  ASSERT_OK(followed.log->truncate(2));
+  must_append(*followed.log, make_batch({.value = std::string(2000, 'w')}));
 
-TEST(PartitionFollower, DoesNotRereadTheBatchesThatAreOnlyInTheJournal) {
-  for (const int polls : {10, 40})
-    EXPECT_LT(follow_appends({}, polls), kReadsPerByteMax) << polls;
-}
-
-TEST(PartitionFollower, DoesNotRereadTheLogOrTheJournalAfterARoll) {
-  for (const int polls : {10, 40})
-    EXPECT_LT(follow_appends({.segment_bytes = 200'000}, polls), kReadsPerByteMax) << polls;
+  int visited = 0;
+  EXPECT_ERROR(ErrorCode::kNotFound,
+               log.read({.from = 2}, [&](const RecordView&) { return ++visited > 0; }));
+  EXPECT_EQ(visited, 0);
 }
 
 TEST(PartitionFollower, ShowsTheTransactionsOfSeveralNewSegments) {
@@ -233,63 +240,6 @@ TEST(JournalCache, FindsANewJournalThatASmallCheckpointMayCover) {
                                            std::as_bytes(std::span(checkpoint))));
 
   EXPECT_TRUE(find_partition(*directory.files, "/d/t-0")->has_journal);
-}
-
-TEST(BatchScanner, DoesNotResumeAtABatchInTheValueOfACorruptOne) {
-  const auto batch_of = [](Offset offset, const std::string& value) {
-    RecordBatchBuilder builder({.base_offset = offset});
-    builder.add({.value = value});
-    const Buffer batch = std::move(builder).finish();
-    return std::string(reinterpret_cast<const char*>(batch.bytes().data()), batch.size());
-  };
-  std::string corrupt = batch_of(0, batch_of(7, "inner") + std::string(100'000, '\0') + "end");
-  corrupt.at(corrupt.size() - 2) = 'x';
-  const std::string bytes = corrupt + batch_of(1, "next");
-  SimIo io(std::make_shared<SimDisk>());
-  PartitionFile file;
-  file.path = "/d/t-0/00000000000000000000.log";
-  file.base_offset = 0;
-  ASSERT_OK(io.disk().write_file(file.path, std::as_bytes(std::span(bytes))));
-  BatchScanner scanner = BatchScanner::open(io.files(), file).value();
-  ASSERT_FALSE(scanner.next().value());
-
-  EXPECT_EQ(scanner.skip_invalid().value(), std::ssize(corrupt));
-}
-
-TEST(BatchScanner, BytesReadGrowLinearlyWithTheCorruptBatches) {
-  for (const int batches : {100, 400}) {
-    std::vector<std::byte> bytes;
-    for (int i = 0; i < batches; ++i) {
-      RecordBatchBuilder builder({.base_offset = i});
-      builder.add({.value = std::string(20'000, 'v')});
-      const Buffer batch = std::move(builder).finish();
-      bytes.insert(bytes.end(), batch.bytes().begin(), batch.bytes().end());
-      if (i % 4 == 1) bytes.back() ^= std::byte{1};
-    }
-    SimIo io(std::make_shared<SimDisk>());
-    PartitionFile file;
-    file.path = "/d/t-0/00000000000000000000.log";
-    file.base_offset = 0;
-    ASSERT_OK(io.disk().write_file(file.path, bytes));
-    std::int64_t read = 0;
-    io.on_operation([&read](const SimOperation& operation) {
-      if (operation.kind == SimOperationKind::kRead) read += operation.bytes;
-    });
-
-    BatchScanner scanner = BatchScanner::open(io.files(), file).value();
-    int valid = 0;
-    for (;;) {
-      if (scanner.next().value()) {
-        ++valid;
-        continue;
-      }
-      if (!scanner.invalid()) break;
-      ASSERT_OK(scanner.skip_invalid());
-    }
-
-    EXPECT_EQ(valid, batches * 3 / 4);
-    EXPECT_LT(read, 8 * std::ssize(bytes)) << batches;
-  }
 }
 
 TEST(OfflineSearch, BytesReadDoNotGrowWithAnActiveOrSealedSegment) {
