@@ -36,7 +36,7 @@ class FrameReader {
 
   Next next(Frame& frame);
   /// Posts `granted` when `next` can continue. REQUIRES: it has returned kMemory.
-  void wait_for_memory(Loop& loop, Loop::Task granted) {
+  void wait_for_memory(Loop& loop, Loop::Task granted) const {
     frame_.charge->wait(loop, std::move(granted));
   }
   /// Call it once, when the connection has closed.
