@@ -8,6 +8,7 @@
 #include <memory>
 #include <string_view>
 #include <thread>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -96,7 +97,7 @@ inline Descriptor send_bytes(std::int32_t port, std::string_view bytes) {
   // Each from another address of this machine: the ports of one are used up after a few seconds.
   static std::atomic<std::uint32_t> last{INADDR_LOOPBACK};
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK + ++last % 0xffff00);
-  static_cast<void>(::bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)));
+  std::ignore = ::bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address));
   address.sin_port = htons(static_cast<std::uint16_t>(port));
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   if (::connect(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0)
