@@ -77,7 +77,7 @@ SimClient::SimClient(SimBroker& broker, std::string principal, std::string liste
       sim_(broker) {}
 
 void SimClient::on_response(const Encoded& response) {
-  for (const Encoded::Insert& insert : response.files)
+  for (const Encoded::Insert& insert : response.inserts)
     file_bytes_ += insert.range.bytes;
   Result<std::vector<std::byte>> flat = flatten_frame(response);
   if (flat.ok()) {

@@ -126,7 +126,7 @@ TEST(Output, SendsBytesAndFilesInTheirOrderToASlowReader) {
   constexpr std::size_t kFileBytes = 3'000'000;
   Encoded message;
   message.bytes = from_hex("61 62");
-  message.files = {{1, {file_of(kFileBytes), 0, kFileBytes}}};
+  message.inserts = {{1, {file_of(kFileBytes), 0, kFileBytes}}};
   Output output;
   output.add(message);
   output.add({from_hex("63"), {}});

@@ -158,9 +158,9 @@ TEST(Wire, PutsFileRangesBetweenItsBytes) {
   const Encoded encoded = std::move(wire).take();
 
   EXPECT_EQ(to_hex(encoded.bytes), "0000000c00000001");
-  ASSERT_EQ(encoded.files.size(), 2U);
-  EXPECT_EQ(encoded.files[0].at, 4U);
-  EXPECT_EQ(encoded.files[1].range.bytes, 5);
+  ASSERT_EQ(encoded.inserts.size(), 2U);
+  EXPECT_EQ(encoded.inserts[0].at, 4U);
+  EXPECT_EQ(encoded.inserts[1].range.bytes, 5);
   EXPECT_EQ(encoded.size(), 20U);
 }
 

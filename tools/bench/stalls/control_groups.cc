@@ -7,9 +7,11 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <set>
 
 #include "tools/bench/measure/tail.h"
+#include "tools/common/process/control_group.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -39,21 +41,15 @@ std::int64_t limit_number(std::string_view word) {
 }
 
 void add_cpu_limit(const std::string& group, std::vector<GroupLimit>& limits) {
-  std::string quota;
-  std::string period;
-  if (!(std::ifstream(group + "/cpu.max") >> quota >> period)) {
-    std::ifstream(group + "/cpu.cfs_quota_us") >> quota;
-    std::ifstream(group + "/cpu.cfs_period_us") >> period;
-  }
-  const auto quota_us = static_cast<double>(limit_number(quota));
-  const auto period_us = static_cast<double>(limit_number(period));
-  if (quota_us == 0 || period_us == 0) return;
-  limits.push_back({.cause = kCpuLimitCause,
-                    .value = text("{:.3g} CPU{}", quota_us / period_us, quota == period ? "" : "s"),
-                    .path = group + "/cpu.stat",
-                    .line = "",
-                    .key = "nr_throttled ",
-                    .ns_per_count = period_us * 1000});
+  const std::optional<CpuQuota> quota = cpu_quota_of(group);
+  if (!quota) return;
+  limits.push_back(
+      {.cause = kCpuLimitCause,
+       .value = text("{:.3g} CPU{}", quota->cpus(), quota->quota_us == quota->period_us ? "" : "s"),
+       .path = group + "/cpu.stat",
+       .line = "",
+       .key = "nr_throttled ",
+       .ns_per_count = static_cast<double>(quota->period_us) * 1000});
 }
 
 /// A limit may be set on a partition's disk, or on any layer of LVM or RAID.
@@ -90,22 +86,6 @@ void add_io_limits(const std::string& group, bool is_version_1,
 }
 
 }  // namespace
-
-std::vector<std::string> group_directories(const std::string& root, std::string_view controller) {
-  std::vector<std::string> directories;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  for (std::string id, controllers, path; std::getline(groups, id, ':') &&
-                                          std::getline(groups, controllers, ':') &&
-                                          std::getline(groups, path);) {
-    if (!controllers.empty() && !text(",{},", controllers).contains(text(",{},", controller)))
-      continue;
-    const std::string mount = text("{}/sys/fs/cgroup/{}", root, controllers);
-    for (; path.size() > 1 && path.front() == '/'; path.erase(path.rfind('/')))
-      directories.push_back(mount + path);
-    directories.push_back(mount);
-  }
-  return directories;
-}
 
 std::vector<GroupLimit> find_group_limits(const std::string& root, const std::string& device) {
   std::vector<GroupLimit> limits;

@@ -1,4 +1,4 @@
-// Finds the process's control groups, of versions 1 and 2, and their CPU and I/O limits.
+// Finds the CPU and I/O limits of the process's control groups, of versions 1 and 2.
 #pragma once
 
 #include <string>
@@ -20,10 +20,6 @@ struct GroupLimit {
   /// that a request or a byte takes at the rate of the I/O limit.
   double ns_per_count = 0;
 };
-
-/// The directories of the process's groups and of their ancestors, the innermost first. In a
-/// container, the mount point itself is often the process's group. `root` precedes /proc and /sys.
-std::vector<std::string> group_directories(const std::string& root, std::string_view controller);
 
 /// The limits that apply to the process. `device` is MAJOR:MINOR of the measured file system. If it
 /// is not a block device, as with overlayfs and Btrfs, the limits of all disks are returned.

@@ -13,6 +13,7 @@
 
 #include "tools/bench/host/device_counters.h"
 #include "tools/bench/host/disk_facts.h"
+#include "tools/common/process/control_group.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

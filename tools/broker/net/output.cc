@@ -34,7 +34,7 @@ Result<std::size_t> send_copy(Stream& stream, File& file, std::int64_t position,
 
 void Output::add(Encoded message) {
   constexpr std::size_t kJoinedBytesMax = 64 << 10;
-  if (messages_.empty() || !message.files.empty() ||
+  if (messages_.empty() || !message.inserts.empty() ||
       messages_.back().bytes.size() + message.bytes.size() > kJoinedBytesMax) {
     messages_.push_back(std::move(message));
     return;
@@ -46,7 +46,7 @@ void Output::add(Encoded message) {
 bool Output::has_message() {
   while (!messages_.empty()) {
     const Encoded& message = messages_.front();
-    if (sent_.byte < message.bytes.size() || sent_.insert < message.files.size()) return true;
+    if (sent_.byte < message.bytes.size() || sent_.insert < message.inserts.size()) return true;
     messages_.pop_front();
     sent_ = {};
   }
@@ -56,20 +56,20 @@ bool Output::has_message() {
 std::span<std::byte> Output::bytes_at(const Place& place) {
   Encoded& message = messages_.front();
   const std::span<std::byte> rest = std::span(message.bytes).subspan(place.byte);
-  if (place.insert == message.files.size()) return rest;
-  const Encoded::Insert& insert = message.files[place.insert];
+  if (place.insert == message.inserts.size()) return rest;
+  const Encoded::Insert& insert = message.inserts[place.insert];
   if (place.byte < insert.at) return rest.first(insert.at - place.byte);
   return insert.copied.empty() ? insert.copied : insert.copied.subspan(place.in_insert);
 }
 
 void Output::advance(Place& place, std::size_t bytes) const {
   const Encoded& message = messages_.front();
-  if (place.insert == message.files.size() || place.byte < message.files[place.insert].at) {
+  if (place.insert == message.inserts.size() || place.byte < message.inserts[place.insert].at) {
     place.byte += bytes;
     return;
   }
   place.in_insert += bytes;
-  if (place.in_insert == message.files[place.insert].size())
+  if (place.in_insert == message.inserts[place.insert].size())
     place = {place.byte, place.insert + 1, 0};
 }
 
@@ -77,7 +77,7 @@ void Output::advance_range(std::size_t bytes) {
   const std::size_t insert = sent_.insert;
   advance(sent_, bytes);
   if (sent_.insert == insert) return;
-  messages_.front().files[insert].range.file = nullptr;
+  messages_.front().inserts[insert].range.file = nullptr;
   copies_range_ = false;
 }
 
@@ -128,7 +128,7 @@ Result<std::size_t> Output::gather(std::span<std::byte> piece) {
 }
 
 FileRange Output::unsent_range() const {
-  FileRange range = messages_.front().files[sent_.insert].range;
+  FileRange range = messages_.front().inserts[sent_.insert].range;
   range.position += static_cast<std::int64_t>(sent_.in_insert);
   range.bytes -= static_cast<std::int64_t>(sent_.in_insert);
   return range;
@@ -152,8 +152,8 @@ Result<std::size_t> Output::send_memory(Stream& stream) {
     advance(end, bytes.size());
   }
   // What follows goes into the same packets.
-  const bool has_more =
-      end.insert < messages_.front().files.size() || !bytes_at(end).empty() || messages_.size() > 1;
+  const bool has_more = end.insert < messages_.front().inserts.size() || !bytes_at(end).empty() ||
+                        messages_.size() > 1;
   ONCELOG_TRY_ASSIGN(const std::size_t sent, pieces.size() == 1
                                                  ? stream.write(bytes_at(sent_), has_more)
                                                  : stream.write_pieces(pieces, has_more));

@@ -29,7 +29,7 @@ std::size_t RecordSet::size() const {
 
 std::size_t Encoded::size() const {
   std::size_t sum = bytes.size();
-  for (const Insert& insert : files)
+  for (const Insert& insert : inserts)
     sum += insert.size();
   return sum;
 }
@@ -184,11 +184,11 @@ void Wire::records(RecordSet& value) {
   append(value.bytes);
   append(value.copied);
   for (const std::span<std::byte> piece : value.pieces)
-    out_.files.push_back({out_.bytes.size(), {}, piece});
+    out_.inserts.push_back({out_.bytes.size(), {}, piece});
   if (value.owner && (out_.owners.empty() || out_.owners.back() != value.owner))
     out_.owners.push_back(value.owner);
   for (const FileRange& range : value.files)
-    out_.files.push_back({out_.bytes.size(), range});
+    out_.inserts.push_back({out_.bytes.size(), range});
 }
 
 void Wire::write_tags(std::initializer_list<TaggedField> known) {

@@ -57,7 +57,7 @@ struct Encoded {
     std::size_t size() const { return copied.size() + static_cast<std::size_t>(range.bytes); }
   };
   std::vector<std::byte> bytes;
-  std::vector<Insert> files;                       ///< by `at`
+  std::vector<Insert> inserts;                     ///< by `at`
   std::vector<std::shared_ptr<void>> owners = {};  ///< of the copies
   KafkaError first_error = KafkaError::kNone;      ///< among its error codes
 

@@ -62,7 +62,6 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   bool is_idle() const { return !session_ || (session_->is_idle() && output_.is_empty()); }
 
   void send(Encoded response) override;
-  void send_with_copies(Encoded response) override { send(std::move(response)); }
   void ready() override { run(); }
   void close(const std::string& why) override;
 

@@ -43,20 +43,6 @@ struct Invocation {
 
 }  // namespace
 
-void Transport::send_with_copies(Encoded response) {
-  Encoded flat;
-  auto next = response.bytes.begin();
-  for (const Encoded::Insert& insert : response.files) {
-    const auto until = response.bytes.begin() + static_cast<std::ptrdiff_t>(insert.at);
-    flat.bytes.insert(flat.bytes.end(), std::exchange(next, until), until);
-    flat.bytes.insert(flat.bytes.end(), insert.copied.begin(), insert.copied.end());
-    if (insert.copied.empty()) flat.files.push_back({flat.bytes.size(), insert.range});
-  }
-  flat.bytes.insert(flat.bytes.end(), next, response.bytes.end());
-  flat.first_error = response.first_error;
-  send(std::move(flat));
-}
-
 Session::Session(Broker& broker, Loop& loop, Transport& transport, std::string client_host,
                  std::string listener, std::string principal)
     : broker_(broker),
@@ -200,8 +186,7 @@ void Session::send_responses() {
     Encoded ready = std::move(requests_.front().response);
     requests_.pop_front();
     ++first_;
-    if (transport_ != nullptr && !ready.bytes.empty())
-      transport_->send_with_copies(std::move(ready));
+    if (transport_ != nullptr && !ready.bytes.empty()) transport_->send(std::move(ready));
   }
 }
 

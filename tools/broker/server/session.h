@@ -31,8 +31,6 @@ class Transport {
 
   /// `response` is a whole frame.
   virtual void send(Encoded response) = 0;
-  /// Moves the copied records into the bytes of `response`, and calls `send`.
-  virtual void send_with_copies(Encoded response);
   /// The session takes its next request: `is_ready` has become true.
   virtual void ready() = 0;
   virtual void close(const std::string& why) = 0;

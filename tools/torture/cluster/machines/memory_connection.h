@@ -21,9 +21,11 @@ inline Result<std::vector<std::byte>> flatten_frame(const Encoded& frame) {
   std::vector<std::byte> flat;
   flat.reserve(frame.size());
   auto next = frame.bytes.begin();
-  for (const Encoded::Insert& insert : frame.files) {
+  for (const Encoded::Insert& insert : frame.inserts) {
     const auto until = frame.bytes.begin() + static_cast<std::ptrdiff_t>(insert.at);
     flat.insert(flat.end(), std::exchange(next, until), until);
+    flat.insert(flat.end(), insert.copied.begin(), insert.copied.end());
+    if (!insert.copied.empty()) continue;
     const auto size = static_cast<std::size_t>(insert.range.bytes);
     flat.resize(flat.size() + size);
     ONCELOG_TRY_ASSIGN(const auto read, insert.range.file->read_at(insert.range.position,
