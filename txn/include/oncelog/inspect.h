@@ -35,8 +35,8 @@ struct InspectOptions {
   std::optional<Offset> high_watermark = {};
   /// Loads a partition that Kafka wrote from its producer snapshots and indexes, as Kafka does.
   /// Below the recovery point, only segments with aborted transactions are then scanned. Corruption
-  /// in the others is found only by a read that reaches it, and `state` omits the producers that
-  /// Kafka has expired. Do not set it to copy, change or verify data.
+  /// in the others is found only by a read that reaches it. Do not set it to copy, change or verify
+  /// data.
   bool trusts_sealed_segments = false;
 };
 
@@ -97,7 +97,8 @@ class PartitionInspector {
   std::vector<LeaderEpochInfo> leader_epochs() const;
   Result<PartitionLayout> layout() const;
 
-  /// Producers and transactions at the log end. Errors: kDamaged for a corrupt transaction index.
+  /// Producers and transactions at the log end. Like Kafka, it omits an expired producer, which a
+  /// later snapshot lacks. Errors: kDamaged for a corrupt transaction index.
   Result<LogState> state() const;
   /// The same after only the batches that start below `end`. `segments` and the recovery point
   /// still describe the whole log. Errors:
