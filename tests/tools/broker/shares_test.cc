@@ -152,11 +152,27 @@ TEST_F(RequestShares, TheRequestsOfClosedConnectionsStopOnlyProducers) {
   EXPECT_EQ(upload(100, 100, new_account(), false), 100U);
   EXPECT_EQ(upload(100, 100), 0U);
   wait('a');
+  EXPECT_EQ(upload(kMiB, kMiB), 0U);
+  wait('b');
   EXPECT_EQ(granted(), "");
 
   charges_.pop_front();
 
-  EXPECT_EQ(granted(), "a");
+  EXPECT_EQ(granted(), "ab");
+}
+
+TEST_F(RequestShares, TheGrowthOfClosedConnectionsStopsNoOtherProducer) {
+  for (const char name : {'a', 'b'}) {  // 'a' grows before its connection closes, and 'b' after
+    const Account account = new_account();
+    upload(100, 100, account);
+    charges_.back().grow(9 * kMiB, loop_, [this, name] { granted_ += name; });
+    memory_->abandon(*account);
+  }
+  for (const std::string name : {"a", "b", ""}) {
+    EXPECT_EQ(granted(), name);
+    EXPECT_EQ(upload(100, 100), 100U) << name;
+    charges_.pop_front();
+  }
 }
 
 TEST_F(RequestShares, GrowthIsChargedAtTheLimitAndWaitsOnlyForEarlierGrowth) {

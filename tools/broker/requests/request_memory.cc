@@ -32,10 +32,10 @@ void RequestMemory::Charge::grow(std::size_t bytes, Loop& loop, Loop::Task grant
 /// Returns the reason that the step must wait, if any. It may give the charge the overdraft.
 std::optional<RequestMemory::Lack> RequestMemory::admit_step(Charge& charge, std::size_t step) {
   const bool is_small = charge.size_ <= kFirstStepBytes;
-  if (is_small && charge.account_->used_ == 0) {
-    if (charge.is_produce_ && abandoned_ > half_max()) return Lack::kAbandoned;
-    return std::nullopt;
-  }
+  // Large requests wait too, or they could keep it above the half and starve the small ones.
+  if (charge.granted_ == 0 && charge.is_produce_ && abandoned_ > half_max())
+    return Lack::kAbandoned;
+  if (is_small && charge.account_->used_ == 0) return std::nullopt;
   if (charge.granted_ == 0 && charge.account_->used_ > bytes_max_ / 4) return Lack::kOwnShare;
   Pool& pool = pool_of(charge);
   const bool fits =
@@ -56,8 +56,10 @@ std::optional<RequestMemory::Lack> RequestMemory::grant(Charge& charge) {
     if (grown_ > half_max()) return Lack::kGrowth;  // whatever its size, so that each gets its turn
     const std::size_t bytes = std::exchange(charge.wanted_growth_, 0);
     charge.grown_ += bytes;
+    charge.account_->grown_ += bytes;
     grown_ += bytes;
     take(charge, bytes);
+    if (charge.account_->is_closed_) abandoned_ -= bytes;
     return std::nullopt;
   }
   constexpr std::size_t kStepBytesMax = 1 << 20;
@@ -112,8 +114,9 @@ void RequestMemory::release(Charge& charge) {
   Pool& pool = pool_of(charge);
   pool.used -= charge.used_;
   account.used_ -= charge.used_;
+  account.grown_ -= charge.grown_;
   grown_ -= charge.grown_;
-  if (account.is_closed_) abandoned_ -= charge.used_;
+  if (account.is_closed_) abandoned_ -= charge.used_ - charge.grown_;
   if (pool.overdraft == &charge) pool.overdraft = nullptr;
   grant_waiting();
   if (account.waiting_ != nullptr) retry(*account.waiting_);
@@ -122,7 +125,7 @@ void RequestMemory::release(Charge& charge) {
 void RequestMemory::abandon(Account& account) {
   const std::lock_guard lock(mutex_);
   account.is_closed_ = true;
-  abandoned_ += account.used_;
+  abandoned_ += account.used_ - account.grown_;
 }
 
 void RequestMemory::excuse(std::size_t bytes) {

@@ -44,6 +44,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   class Account {
     friend class RequestMemory;
     std::size_t used_ = 0;
+    std::size_t grown_ = 0;  // part of `used_`
     Charge* waiting_ = nullptr;
     bool is_closed_ = false;
   };
@@ -123,7 +124,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   Pool ordinary_;
   Pool large_;
   std::size_t grown_ = 0;      // part of the pools' bytes
-  std::size_t abandoned_ = 0;  // the part that closed connections hold
+  std::size_t abandoned_ = 0;  // the part that closed connections hold, without their growth
   std::size_t excused_ = 0;
   std::array<std::list<Charge*>, std::to_underlying(Lack::kOwnShare) + 1> queues_;
 };
