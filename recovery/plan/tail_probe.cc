@@ -153,6 +153,32 @@ Result<std::int64_t> find_valid_crc(const OpenSegment& segment, const InvalidBat
   }
 }
 
+/// Nothing if the file ends within the header, or its base offset is negative.
+Result<std::optional<BatchHeader>> read_header(File& file, std::int64_t position) {
+  std::array<std::byte, kBatchHeaderBytes> head{};
+  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(position, head));
+  const Result<BatchHeader> header = decode_header(std::span(head).first(got));
+  return header.ok() && header->base_offset >= 0 ? std::optional(*header) : std::nullopt;
+}
+
+/// Whether the batch at `found` has offsets that the log would have after the batch at `invalid`.
+/// Those of a batch in a record's value belong to another log. `boundary`: where a later batch of
+/// this log starts, if one is known.
+Result<bool> continues_offsets(File& file, std::int64_t invalid, std::int64_t found,
+                               std::optional<std::int64_t> boundary) {
+  constexpr std::int64_t kRecordBytesMin = 7;
+  ONCELOG_TRY_ASSIGN(const auto previous, read_header(file, invalid));
+  ONCELOG_TRY_ASSIGN(const auto next, read_header(file, found));
+  if (!previous || !next) return false;
+  const Offset distance = next->base_offset - previous->base_offset;
+  if (distance <= previous->last_offset_delta) return false;
+  // More invalid batches may lie between them.
+  if (!boundary)
+    return distance <= previous->last_offset_delta + (found - invalid) / kRecordBytesMin;
+  ONCELOG_TRY_ASSIGN(const auto later, read_header(file, *boundary));
+  return later && next->base_offset < later->base_offset;
+}
+
 /// Nothing unless the invalid batch's length field is too high, so that the log's next batch starts
 /// before `claimed`. `is_boundary`: another batch starts there, or the segment ends.
 Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment,
@@ -164,8 +190,14 @@ Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment
   if (first >= std::min(claimed, range.size)) return none;
   ONCELOG_TRY_ASSIGN(const bool ends_there, has_valid_crc(*segment.log, invalid.position, first));
   if (ends_there) return std::optional(first);
+  // More than its length is corrupt, or the batch that was found is in one of its records.
+  const bool has_later = is_boundary && claimed < segment.size;
+  ONCELOG_TRY_ASSIGN(const bool continues,
+                     continues_offsets(*segment.log, invalid.position, first,
+                                       has_later ? std::optional(claimed) : none));
+  if (continues) return std::optional(first);
   if (is_boundary) return none;
-  // More than its length is corrupt. Unlike batches in a record, real ones reach the segment's end.
+  // Its offsets may be corrupt too. Unlike batches in a record, real ones reach the segment's end.
   ONCELOG_TRY_ASSIGN(const ProbeResult probe,
                      probe_starts(segment, invalid, claimed - invalid.position - 1));
   return probe.outcome == ProbeOutcome::kFound ? std::optional(probe.position) : none;

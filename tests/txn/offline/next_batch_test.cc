@@ -115,6 +115,24 @@ TEST(NextBatch, IsFoundWithinARaisedLength) {
     EXPECT_EQ(valid_offsets_in(invalid + rest), (Offsets{1, 2}));
 }
 
+TEST(NextBatch, IsFoundWithinARaisedLengthWhateverElseIsCorrupt) {
+  const std::string first = stored_batch(0);
+  const std::string second = stored_batch(1);
+  const std::string rest = stored_batch(2) + stored_batch(3) + stored_batch(4).substr(0, 65);
+  for (const std::size_t length : {3 * first.size(), 3 * first.size() + 5, std::size_t{1} << 30}) {
+    const std::string raised = with_length(first, length);
+    EXPECT_EQ(valid_offsets_in(with_wrong_crc(raised) + second + rest), (Offsets{1, 2, 3}));
+    EXPECT_EQ(valid_offsets_in(raised + with_wrong_crc(second) + rest), (Offsets{2, 3}));
+  }
+}
+
+TEST(NextBatch, IsNotInAValueThatHasTheSameOffsets) {
+  for (const Offset inner : {0, 1}) {
+    const std::string outer = with_wrong_crc(stored_batch(0, stored_batch(inner) + "end"));
+    EXPECT_EQ(valid_offsets_in(outer + stored_batch(1)), Offsets{1});
+  }
+}
+
 TEST(NextBatch, BytesReadGrowLinearlyWithTheCorruptBatches) {
   for (const int batches : {100, 400}) {
     std::string bytes;
