@@ -136,6 +136,18 @@ TEST_F(OperatorHabits, AClosedPipeEndsQuietly) {
   ::close(ends[1]);
 }
 
+TEST_F(OperatorHabits, FollowingStopsWhenTheTopicIsCreatedAgain) {
+  put(file_of("d/t-0", 0), batches(0, 1));
+  put("d/t-0/partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAZA");
+  put("recreated", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAyA");
+  const std::string line = text(
+      "bash -o pipefail -c 'timeout 60 {} consume --follow {} 2>{} | (read -r; mv {} {}; cat)'",
+      ONCELOG_PROGRAM, at("d/t-0"), at("errors"), at("recreated"), at("d/t-0/partition.metadata"));
+
+  EXPECT_NE(std::system(line.c_str()), 0);  // NOLINT(concurrency-mt-unsafe)
+  EXPECT_TRUE(has(read_and_remove(at("errors")), "deleted and created again"));
+}
+
 TEST_F(OperatorHabits, ProgressIsShownOnlyOnATerminalAndThenErased) {
   const int terminal = ::posix_openpt(O_RDWR | O_NOCTTY);
   std::array<char, 4096> buffer{};

@@ -13,6 +13,7 @@
 
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
 #include "tools/common/partition/record_json.h"
@@ -202,6 +203,17 @@ void print_consume_summary(FileSystem& files, const PartitionInspector& reader,
   print_line("{}", to_text(summary));
 }
 
+/// Fails if the partition's topic id is no longer `known`, which it sets once there is an id.
+Status check_same_topic(FileSystem& files, const std::string& path, TopicId& known) {
+  ONCELOG_TRY_ASSIGN(const TopicId id, read_partition_topic_id(files, path));
+  if (known == kNoTopicId) known = id;
+  if (id == known || id == kNoTopicId) return {};
+  return make_error(ErrorCode::kNotFound,
+                    "the topic was deleted and created again, so its offsets have restarted; run "
+                    "consume again to read the new records")
+      .at(path);
+}
+
 int consume(FileSystem& files, const ConsumeArguments& options) {
   Progress meter("consuming", 0, Progress::Output::kStream);
   ConsumePosition progress;
@@ -210,11 +222,16 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
   PartitionFollower follower(
       files, options.directory,
       {.high_watermark = options.high_watermark, .trusts_sealed_segments = true});
+  TopicId topic = kNoTopicId;
   for (int reopened = 0;;) {
     std::optional<Progress> loading;
     if (progress.next == kNoOffset) loading.emplace(text("loading {}", options.directory));
     const auto reader = follower.poll();
     if (!reader.ok()) return fail(reader.error());
+    if (options.follow) {
+      const Status same = check_same_topic(files, options.directory, topic);
+      if (!same.ok()) return fail(same.error());
+    }
     if (progress.next == kNoOffset) {
       const auto start = start_of(*reader, options);
       if (!start.ok()) return fail(start.error());
