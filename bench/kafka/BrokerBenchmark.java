@@ -360,18 +360,10 @@ public final class BrokerBenchmark {
 
   /** Returns the ratio of oncelog's median to default Kafka's. */
   private double printRow(String name, String format, Run[][] runs, ToDoubleFunction<Run> figure) {
-    System.out.print("| " + name + " |");
-    double[] medians = new double[runs.length];
-    for (int index = 0; index < runs.length; index++) {
-      double[] sorted = Arrays.stream(runs[index]).mapToDouble(figure).sorted().toArray();
-      medians[index] = (sorted[(rounds - 1) / 2] + sorted[rounds / 2]) / 2;
-      System.out.printf(" %1$s (%1$s-%1$s) |".formatted(format),
-          medians[index], sorted[0], sorted[rounds - 1]);
-      if (index > 0) {
-        System.out.printf(" %.2f |", medians[0] / medians[index]);
-      }
-    }
-    return medians[0] / medians[1];
+    double[][] figures = Arrays.stream(runs)
+        .map(own -> Arrays.stream(own).mapToDouble(figure).toArray()).toArray(double[][]::new);
+    System.out.print(Comparison.row(name, format, figures));
+    return Comparison.ratio(figures, 1);
   }
 
   /** Each consumer requests 8 MB. Half of them stop reading, and half read 16 KiB per 100 ms. */

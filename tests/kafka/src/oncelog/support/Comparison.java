@@ -38,20 +38,33 @@ public final class Comparison {
     return row(name, measure(sides, rounds, run));
   }
 
+  /** Returns a row of whole numbers. */
+  public static String row(String name, double[][] figures) {
+    return row(name, "%,.0f", figures);
+  }
+
   /**
    * Returns a Markdown row with each side's median and range. Every side but the first is followed
-   * by the ratio of the first one's median to its own.
+   * by the ratio of the first one's median to its own, and by whether their ranges overlap.
    */
-  public static String row(String name, double[][] figures) {
+  public static String row(String name, String format, double[][] figures) {
     var row = new StringBuilder("| " + name + " |");
+    var first = Arrays.stream(figures[0]).summaryStatistics();
     for (int index = 0; index < figures.length; index++) {
-      double[] runs = Arrays.stream(figures[index]).sorted().toArray();
-      row.append(" %,.0f (%,.0f-%,.0f) |".formatted(median(runs), runs[0], runs[runs.length - 1]));
+      var own = Arrays.stream(figures[index]).summaryStatistics();
+      row.append(" %1$s (%1$s-%1$s) |".formatted(format)
+          .formatted(median(figures[index]), own.getMin(), own.getMax()));
       if (index > 0) {
-        row.append(" %.2f |".formatted(median(figures[0]) / median(runs)));
+        boolean overlap = own.getMin() <= first.getMax() && first.getMin() <= own.getMax();
+        row.append(" %.2f%s |".formatted(ratio(figures, index), overlap ? ", ranges overlap" : ""));
       }
     }
     return row.toString();
+  }
+
+  /** Returns the ratio of the first side's median to that of {@code side}. */
+  public static double ratio(double[][] figures, int side) {
+    return median(figures[0]) / median(figures[side]);
   }
 
   /**
