@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "storage/internal/utf8.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/common/text.h"
 
@@ -127,8 +128,7 @@ class JaasParser {
     unsigned code = 0;
     for (int left = rest_.front() <= '3' ? 3 : 2; left > 0 && has_octal_digit(); --left)
       code = code * 8 + static_cast<unsigned>(take_letter() - '0');
-    if (code >= 0x80) out += static_cast<char>(0xc0U | (code >> 6U));
-    out += static_cast<char>(code >= 0x80 ? 0x80U | (code & 0x3fU) : code);
+    append_utf8(code, out);
   }
 
   const std::size_t size_;
