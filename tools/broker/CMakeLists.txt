@@ -160,6 +160,7 @@ add_library(oncelog_broker STATIC
   server/client.cc
   server/connection.cc
   server/frame_reader.cc
+  server/request_buffer.cc
   server/server.cc
   server/session.cc
   server/unauthenticated_connections.cc

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -135,6 +136,26 @@ TEST_F(Overload, ShortConnectionsStayWithinTheCap) {
   ASSERT_OK(last);
   EXPECT_EQ(last->topics.at(0).partitions.at(0).error, KafkaError::kNone);
   EXPECT_LT(peak_bytes_, kHeapBytesMax);
+}
+
+// Each thread that decompresses keeps megabytes.
+TEST(ExpandingBatches, AreMeasuredByTheSameThreadsForAllConnections) {
+  const ThreadedBroker broker;
+  const CreateTopicsRequest request{
+      {{"t", 1, 1, {}, {{"compression.type", "uncompressed"}}}}, test::kHangMs, false};
+  ASSERT_OK(broker.client().call<CreateTopicsResponse>(kCreateTopics, 4, request));
+  std::vector<Client> producers;
+  std::vector<std::ptrdiff_t> threads;
+  for (int i = 0; i < 6; ++i) {
+    Buffer batch = batch_of({std::string(1'000, 'x')}, {.codec = Codec::kZstd});
+    ASSERT_OK(producers.emplace_back(broker.client())
+                  .call<ProduceResponse>(kProduce, 7, produce_to("t", 0, batch)));
+    threads.push_back(
+        std::ranges::distance(std::filesystem::directory_iterator("/proc/self/task")));
+  }
+
+  // The kernel may add a worker for io_uring. Two more pools would have four threads.
+  EXPECT_LT(threads.back(), threads.front() + 4);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <random>
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include "tests/support/temp_directory.h"
 #include "tests/tools/broker/bytes.h"
@@ -65,6 +66,8 @@ TEST(FrameReader, KeepsTheBytesOfALargeRequestThroughItsSteps) {
     stream[i] = static_cast<std::byte>(i % 251);
   FrameReader reader(*memory, 8 << 20);
   Frame frame;
+  const auto heap_bytes = [] { return ::mallinfo2().uordblks + ::mallinfo2().hblkhd; };
+  const std::size_t heap_before = heap_bytes();
 
   for (std::span<const std::byte> rest = stream; reader.next(frame) == FrameReader::Next::kBytes;) {
     const std::span<std::byte> room = reader.room();
@@ -75,6 +78,7 @@ TEST(FrameReader, KeepsTheBytesOfALargeRequestThroughItsSteps) {
   }
 
   EXPECT_TRUE(std::ranges::equal(frame.bytes(), std::span(stream).subspan(4)));
+  EXPECT_LT(heap_bytes(), heap_before + 100'000) << "each thread's arena would keep the steps";
 }
 
 TEST(FrameReader, RefusesLengthsThatNoRequestHas) {

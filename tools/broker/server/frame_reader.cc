@@ -2,12 +2,11 @@
 #include "tools/broker/server/frame_reader.h"
 
 #include <algorithm>
-#include <bit>
-#include <new>
 #include <utility>
 
 #include "tools/broker/protocol/messages/produce.h"
 #include "tools/broker/requests/frame.h"
+#include "tools/broker/server/request_buffer.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -28,8 +27,10 @@ std::size_t big_endian_of(std::span<const std::byte> bytes) {
 }  // namespace
 
 struct FrameReader::Storage {
+  explicit Storage(std::size_t size) : buffer(size > RequestMemory::kOrdinaryBytesMax) {}
+
   std::optional<RequestMemory::Charge> charge;
-  std::unique_ptr<std::byte[]> bytes;  // NOLINT(modernize-avoid-c-arrays): a vector would zero them
+  RequestBuffer buffer;
 };
 
 std::size_t FrameReader::input_bytes() const {
@@ -48,7 +49,7 @@ void FrameReader::shrink() {
 
 void FrameReader::begin_frame(std::size_t size) {
   begin_ += kLengthBytes;
-  storage_ = std::make_shared<Storage>();
+  storage_ = std::make_shared<Storage>(size);
   frame_.size = size;
   filled_ = allocated_ = 0;
   allowed_ = restricted_size_max_ ? size : 0;
@@ -59,17 +60,10 @@ void FrameReader::begin_frame(std::size_t size) {
 }
 
 /// Allocates only the granted bytes, because the allocator reuses pages that are already resident.
-/// The steps of an ordinary request end at powers of two. Rounding those of a large one up keeps
-/// the copying linear.
 bool FrameReader::allocate() {
-  const std::size_t size = std::min(frame_.size, std::bit_ceil(allowed_));
-  // Not a new-expression, whose size check GCC 16 reports as duplicated branches.
-  auto* const bytes = static_cast<std::byte*>(::operator new[](size, std::nothrow));
-  if (bytes == nullptr) return false;
-  std::copy_n(storage_->bytes.get(), filled_, bytes);
-  storage_->bytes.reset(bytes);
-  frame_.memory = {storage_, bytes};
-  allocated_ = size;
+  if (!storage_->buffer.grow(allowed_, filled_)) return false;
+  frame_.memory = {storage_, storage_->buffer.bytes().data()};
+  allocated_ = allowed_;
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "oncelog/record_batch.h"
 
@@ -22,9 +23,10 @@ std::size_t rebuilt_bytes(std::span<const std::byte> batch, const Log& log) {
   const std::int64_t bytes_max = log.options().message_bytes_max;
   const Result<RecordBatchView> view = RecordBatchView::parse(batch);
   if (!view.ok()) return 0;
-  const Result<Records> records =
-      read_records(*view, {.batch_bytes_max = std::min(bytes_max, kMeasuredBytesMax)});
-  return records.ok() ? records->storage.size() : static_cast<std::size_t>(bytes_max);
+  Result<RecordReader> reader =
+      RecordReader::open(*view, {.batch_bytes_max = std::min(bytes_max, kMeasuredBytesMax)});
+  if (!reader.ok()) return static_cast<std::size_t>(bytes_max);
+  return std::move(reader).value().release_storage().size();
 }
 
 }  // namespace oncelog::tools::broker

@@ -178,7 +178,12 @@ void ProduceCall::charge() {
     for (const Slot* const slot : slots)
       growth_bytes_ += rebuilt_bytes(slot->batch(), *slot->partition->log);
   };
-  loop_.block_on(kCodecPool, measure, [self = shared_from_this()] { self->await_growth(); });
+  // With a pool for each network thread, each would keep the memory of its codecs.
+  run_on(broker_.loop(), loop_, [this, measure, self = shared_from_this()]() mutable {
+    broker_.loop().block_on(kCodecPool, measure, [this, call = std::move(self)]() mutable {
+      loop_.post([measured = std::move(call)] { measured->await_growth(); });
+    });
+  });
 }
 
 /// A log validates faster than a disk writes, and a few KiB can become a MiB.
