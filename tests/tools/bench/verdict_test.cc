@@ -95,6 +95,15 @@ TEST(Verdict, ComparesTheRateUnderOverloadAndInAClosedLoop) {
   }
 }
 
+TEST(Verdict, PrefersAnOverloadedPeerToTheBareDevice) {
+  const std::vector<std::string> verdicts =
+      verdicts_on_series({two_rounds("a", 1000, 1000, 200), two_rounds("b", 1000, 250, 50),
+                          two_rounds("bare device", 1000, 1000, 200)});
+
+  ASSERT_EQ(verdicts.size(), 1U);
+  EXPECT_TRUE(verdicts[0].starts_with("Winner: a by a factor of 4.00 over b.")) << verdicts[0];
+}
+
 TEST(Verdict, IsInThePageAndTheJsonUnlessTheSeriesAreUnrelated) {
   Report report;
   report.series = {two_rounds("<a>", 100, 100, 50), two_rounds("b", 100, 100, 200)};

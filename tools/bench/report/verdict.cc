@@ -102,6 +102,7 @@ std::vector<Contest> contests_of(const std::vector<Series>& all) {
     const auto engine = std::ranges::find_if_not(group, is_bare_device);
     const Series& reference = engine == group.end() ? *group.front() : **engine;
     const std::string condition = reference.rate > 0 ? text("{} offered/s", reference.rate) : "";
+    const bool has_peer = std::ssize(group) - std::ranges::count_if(group, is_bare_device) > 1;
     const std::size_t before = contests.size();
     for (const std::size_t percentile : {kP50, kP99}) {
       if (!has_comparable_latency(reference, percentile)) continue;
@@ -110,7 +111,10 @@ std::vector<Contest> contests_of(const std::vector<Series>& all) {
         if (has_comparable_latency(*one, percentile))
           latency.sides.push_back(side_of(*one, reference, one->round_percentiles[percentile]));
       }
-      if (latency.sides.size() > 1) contests.push_back(std::move(latency));
+      // If every peer was overloaded, the bare device is no substitute for them.
+      const bool lacks_peer =
+          has_peer && !std::ranges::contains(latency.sides, SideRole::kPeer, &Side::role);
+      if (latency.sides.size() > 1 && !lacks_peer) contests.push_back(std::move(latency));
     }
     if (contests.size() > before) continue;
     Contest& rate = contests.emplace_back(Contest{condition, "completed/s"});
