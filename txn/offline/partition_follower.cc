@@ -2,6 +2,7 @@
 #include "txn/internal/partition_follower.h"
 
 #include <algorithm>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -44,7 +45,9 @@ Result<PartitionInspector> PartitionFollower::poll() {
       loaded_.use_count() == 1 ? load_appends(*loaded_) : Result<bool>(false);
   if (!is_current.ok() || !*is_current) {
     loaded_.reset();
+    const std::optional<IndexedEntry> last_void = known_ ? known_->last_void : std::nullopt;
     known_ = std::make_shared<KnownEntries>();
+    known_->last_void = last_void;
     sidecar_ = std::make_shared<SidecarWatch>(files_, path_);
     ONCELOG_TRY_ASSIGN(loaded_, load_offline_log(files_, path_, options_));
   }
@@ -81,7 +84,10 @@ Result<bool> PartitionFollower::load_appends(OfflineLog& loaded) {
   const auto writer = std::pair(directory.in_use, directory.checkpoints.clean_shutdown);
   ONCELOG_TRY_ASSIGN(const bool is_same_log, update_directory(directory));
   if (!is_same_log) return false;
+  const std::optional<IndexedEntry> last_void = known_->last_void;
   ONCELOG_TRY_ASSIGN(loaded.view, PartitionView::open(files_, directory, known_.get()));
+  // The log was truncated, even if it now ends with the same batch as before.
+  if (known_->last_void != last_void) return false;
   const PartitionView& view = loaded.view;
   ONCELOG_TRY_ASSIGN(const DirectoryPlan names, classify_directory(view.files(), directory.path));
   const std::span<const SegmentFiles> listed = names.segments;

@@ -239,6 +239,27 @@ TEST(FollowerReads, BatchesThatAreTruncatedAfterTheJournalWasReadAreNotShown) {
   EXPECT_EQ(initials, "vvwww");
 }
 
+TEST(FollowerReads, ATruncationIsNoticedIfTheLogEndsWithTheSameBatchAgain) {
+  MeteredFollower reader(true);
+  reader.append(2);
+  ASSERT_OK(reader.follower.poll());
+  ASSERT_OK(reader.log->truncate(1));
+  must_append(*reader.log, make_batch({.value = 'w' + std::string(kFollowedBytes - 1, 'v')}));
+  reader.append(1);
+
+  std::string initials;
+  ASSERT_OK(reader.follower.poll()->read({}, [&](const RecordView& record) {
+    initials += record.value_string().front();
+    return true;
+  }));
+  EXPECT_EQ(initials, "vwv");
+  reader.metered.take();
+  reader.poll();
+  reader.metered.take();
+  reader.poll();
+  EXPECT_LT(reader.metered.take().segments, kFollowedBytes) << "it reloads only once";
+}
+
 TEST(FollowerReads, ARestartOfTheStoreDoesNotReloadTheLog) {
   MeteredFollower reader(true);
   reader.follow(4, 50);
