@@ -85,4 +85,14 @@ std::shared_ptr<File> with_batch_cache(std::shared_ptr<File> file, const BatchCa
   return std::make_shared<SegmentWithBatchCache>(std::move(file), cache, segment);
 }
 
+Status confirm_cached_batch(File& segment, std::int64_t position,
+                            std::span<const std::byte> batch) {
+  SidecarSegment ending_there;
+  ending_there.last_batch_position = position;
+  ending_there.size = position + std::ssize(batch);
+  std::ranges::copy(batch.first(std::min(batch.size(), ending_there.last_batch_header.size())),
+                    ending_there.last_batch_header.begin());
+  return confirm_segment(segment, ending_there);
+}
+
 }  // namespace oncelog

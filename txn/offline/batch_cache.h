@@ -39,4 +39,8 @@ class BatchCache {
 std::shared_ptr<File> with_batch_cache(std::shared_ptr<File> file, const BatchCache& cache,
                                        const SidecarSegment& segment);
 
+/// Fails with kNotFound unless the segment still has this batch's header, which includes its CRC.
+/// After a truncation, a log can end with the same batch as before and differ in earlier ones.
+Status confirm_cached_batch(File& segment, std::int64_t position, std::span<const std::byte> batch);
+
 }  // namespace oncelog

@@ -260,6 +260,33 @@ TEST(FollowerReads, ATruncationIsNoticedIfTheLogEndsWithTheSameBatchAgain) {
   EXPECT_LT(reader.metered.take().segments, kFollowedBytes) << "it reloads only once";
 }
 
+TEST(FollowerReads, ACachedBatchIsNotShownAfterATruncationThatLeftNoTrace) {
+  MeteredFollower reader(true);
+  reader.append(2);
+  ASSERT_OK(reader.follower.poll());
+  ASSERT_OK(reader.log->truncate(1));
+  must_append(*reader.log, make_batch({.value = 'w' + std::string(kFollowedBytes - 1, 'v')}));
+  reader.append(1);
+  ASSERT_OK(reader.store->close());
+  std::string initials;
+  const auto read = [&] {
+    initials.clear();
+    return reader.follower.poll()->read({}, [&](const RecordView& record) {
+      initials += record.value_string().front();
+      return true;
+    });
+  };
+
+  if (const Result<Offset> stale = read(); !stale.ok()) {
+    EXPECT_EQ(stale.error().code, ErrorCode::kNotFound);
+    EXPECT_EQ(initials, "v");
+    reader.follower.reset();
+    ASSERT_OK(read());
+  }
+
+  EXPECT_EQ(initials, "vwv");
+}
+
 TEST(FollowerReads, ARestartOfTheStoreDoesNotReloadTheLog) {
   MeteredFollower reader(true);
   reader.follow(4, 50);
