@@ -172,9 +172,11 @@ Result<bool> continues_offsets(File& file, std::int64_t invalid, std::int64_t fo
   if (!previous || !next) return false;
   const Offset distance = next->base_offset - previous->base_offset;
   if (distance <= previous->last_offset_delta) return false;
-  // More invalid batches may lie between them.
-  if (!boundary)
-    return distance <= previous->last_offset_delta + (found - invalid) / kRecordBytesMin;
+  if (!boundary) {  // a second invalid batch may lie between them
+    const std::int64_t room = found - invalid - 2 * std::int64_t{kBatchHeaderBytes};
+    return distance - 1 <=
+           previous->last_offset_delta + std::max<std::int64_t>(room, 0) / kRecordBytesMin;
+  }
   ONCELOG_TRY_ASSIGN(const auto later, read_header(file, *boundary));
   return later && next->base_offset < later->base_offset;
 }
@@ -191,10 +193,10 @@ Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment
   ONCELOG_TRY_ASSIGN(const bool ends_there, has_valid_crc(*segment.log, invalid.position, first));
   if (ends_there) return std::optional(first);
   // More than its length is corrupt, or the batch that was found is in one of its records.
-  const bool has_later = is_boundary && claimed < segment.size;
+  if (is_boundary && claimed == segment.size) return none;
   ONCELOG_TRY_ASSIGN(const bool continues,
                      continues_offsets(*segment.log, invalid.position, first,
-                                       has_later ? std::optional(claimed) : none));
+                                       is_boundary ? std::optional(claimed) : none));
   if (continues) return std::optional(first);
   if (is_boundary) return none;
   // Its offsets may be corrupt too. Unlike batches in a record, real ones reach the segment's end.

@@ -127,9 +127,10 @@ TEST(NextBatch, IsFoundWithinARaisedLengthWhateverElseIsCorrupt) {
 }
 
 TEST(NextBatch, IsNotInAValueThatHasTheSameOffsets) {
-  for (const Offset inner : {0, 1}) {
+  for (const Offset inner : {0, 1, 5}) {
     const std::string outer = with_wrong_crc(stored_batch(0, stored_batch(inner) + "end"));
     EXPECT_EQ(valid_offsets_in(outer + stored_batch(1)), Offsets{1});
+    EXPECT_EQ(valid_offsets_in(outer), Offsets{});
   }
 }
 
