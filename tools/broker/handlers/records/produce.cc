@@ -10,6 +10,7 @@
 //
 // THREADS  the connection's loop. Codecs run on workers.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -101,6 +102,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void verify_all();
   void convert_all();
   void charge();
+  void run_codec(Loop::Task work, void (ProduceCall::*next)());
   void await_growth();
   void submit();
   bool has_transactional_batch() const {
@@ -178,12 +180,18 @@ void ProduceCall::charge() {
     for (const Slot* const slot : slots)
       growth_bytes_ += rebuilt_bytes(slot->batch(), *slot->partition->log);
   };
-  // With a pool for each network thread, each would keep the memory of its codecs.
-  run_on(broker_.loop(), loop_, [this, measure, self = shared_from_this()]() mutable {
-    broker_.loop().block_on(kCodecPool, measure, [this, call = std::move(self)]() mutable {
-      loop_.post([measured = std::move(call)] { measured->await_growth(); });
-    });
-  });
+  run_codec(measure, &ProduceCall::await_growth);
+}
+
+/// Uses the main loop's pool. With one for each network thread, each would keep its codecs' memory.
+void ProduceCall::run_codec(Loop::Task work, void (ProduceCall::*next)()) {
+  auto start = [this, next, task = std::move(work), self = shared_from_this()]() mutable {
+    broker_.loop().block_on(
+        kCodecPool, std::move(task), [this, next, call = std::move(self)]() mutable {
+          loop_.post([next, finished = std::move(call)] { std::invoke(next, finished); });
+        });
+  };
+  run_on(broker_.loop(), loop_, std::move(start));
 }
 
 /// A log validates faster than a disk writes, and a few KiB can become a MiB.
@@ -294,7 +302,7 @@ void ProduceCall::convert_all() {
       }
     }
   };
-  loop_.block_on(kCodecPool, convert, [self = shared_from_this()] { self->charge(); });
+  run_codec(convert, &ProduceCall::charge);
 }
 
 /// The log writes a batch straight from the request's memory.
@@ -435,7 +443,7 @@ void ProduceCall::list_record_errors(const std::vector<Slot*>& slots) {
       left -= slot->outcome->record_errors.size();
     }
   };
-  loop_.block_on(kCodecPool, find, [self = shared_from_this()] { self->await_followers(); });
+  run_codec(find, &ProduceCall::await_followers);
 }
 
 void ProduceCall::on_appended() {
