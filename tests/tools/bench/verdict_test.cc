@@ -104,6 +104,17 @@ TEST(Verdict, PrefersAnOverloadedPeerToTheBareDevice) {
   EXPECT_TRUE(verdicts[0].starts_with("Winner: a by a factor of 4.00 over b.")) << verdicts[0];
 }
 
+TEST(Verdict, ComparesTheSameSeriesOfTwoSavedRuns) {
+  const std::vector<std::string> verdicts = verdicts_on_series(
+      {two_rounds("old: serve", 0, 100, 50), two_rounds("old: library", 0, 900, 50),
+       two_rounds("new: serve", 0, 200, 50), two_rounds("new: library", 0, 300, 50)});
+
+  ASSERT_EQ(verdicts.size(), 2U);
+  EXPECT_TRUE(
+      verdicts[0].starts_with("Winner: old: library by a factor of 3.00 over new: library."));
+  EXPECT_TRUE(verdicts[1].starts_with("Winner: new: serve by a factor of 2.00 over old: serve."));
+}
+
 TEST(Verdict, IsInThePageAndTheJsonUnlessTheSeriesAreUnrelated) {
   Report report;
   report.series = {two_rounds("<a>", 100, 100, 50), two_rounds("b", 100, 100, 200)};

@@ -2,6 +2,7 @@
 #include "tools/bench/report/verdict.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -63,6 +64,22 @@ bool has_comparable_latency(const Series& series, std::size_t percentile) {
          !series.round_percentiles[percentile].empty();
 }
 
+/// Saved runs with several series each are named "LABEL: NAME", and are compared by NAME.
+std::vector<std::vector<const Series*>> comparable_groups(const std::vector<Series>& all) {
+  std::vector<std::vector<const Series*>> groups;
+  for (const std::vector<const Series*>& same_rate : group_by_rate(all)) {
+    std::map<std::string, std::vector<const Series*>> by_name;
+    for (const Series* const one : same_rate)
+      by_name[one->name.substr(std::min(one->name.rfind(": "), one->name.size()))].push_back(one);
+    const std::size_t before = groups.size();
+    for (const auto& [name, group] : by_name) {
+      if (group.size() > 1 && !std::ranges::all_of(group, is_bare_device)) groups.push_back(group);
+    }
+    if (groups.size() == before && same_rate.size() > 1) groups.push_back(same_rate);
+  }
+  return groups;
+}
+
 }  // namespace
 
 std::string Contest::title() const {
@@ -97,8 +114,7 @@ std::string verdict_of(const Contest& contest) {
 
 std::vector<Contest> contests_of(const std::vector<Series>& all) {
   std::vector<Contest> contests;
-  for (const std::vector<const Series*>& group : group_by_rate(all)) {
-    if (group.size() < 2) continue;
+  for (const std::vector<const Series*>& group : comparable_groups(all)) {
     const auto engine = std::ranges::find_if_not(group, is_bare_device);
     const Series& reference = engine == group.end() ? *group.front() : **engine;
     const std::string condition = reference.rate > 0 ? text("{} offered/s", reference.rate) : "";
