@@ -45,7 +45,7 @@ class RequestShares : public ::testing::Test {
   }
   void grow(char name, std::size_t bytes) {
     ASSERT_EQ(upload(100, 100), 100U);
-    charges_.back().grow(bytes, loop_, [this, name] { granted_ += name; });
+    charges_.back().grow(bytes, true, loop_, [this, name] { granted_ += name; });
   }
   std::string granted() {
     while (loop_.run_one()) {
@@ -165,7 +165,7 @@ TEST_F(RequestShares, TheGrowthOfClosedConnectionsStopsNoOtherProducer) {
   for (const char name : {'a', 'b'}) {  // 'a' grows before its connection closes, and 'b' after
     const Account account = new_account();
     upload(100, 100, account);
-    charges_.back().grow(9 * kMiB, loop_, [this, name] { granted_ += name; });
+    charges_.back().grow(9 * kMiB, false, loop_, [this, name] { granted_ += name; });
     memory_->abandon(*account);
   }
   for (const std::string name : {"a", "b", ""}) {
@@ -173,6 +173,23 @@ TEST_F(RequestShares, TheGrowthOfClosedConnectionsStopsNoOtherProducer) {
     EXPECT_EQ(upload(100, 100), 100U) << name;
     charges_.pop_front();
   }
+}
+
+TEST_F(RequestShares, ARequestThatItsClientRetriesStopsWaitingWhenItsConnectionCloses) {
+  grow('a', 9 * kMiB);
+  for (const bool is_retried : {false, true}) {
+    const Account account = new_account();
+    upload(100, 100, account);
+    charges_.back().grow(kMiB, is_retried, loop_, [this] { granted_ += 'b'; });
+    granted();
+
+    memory_->abandon(*account);
+
+    EXPECT_EQ(granted(), is_retried ? "b" : "");
+    EXPECT_FALSE(charges_.back().has_grown());
+  }
+  EXPECT_TRUE(charges_.front().has_grown());
+  EXPECT_EQ(memory_->used(), 9 * kMiB + 300);
 }
 
 TEST_F(RequestShares, GrowthIsChargedAtTheLimitAndWaitsOnlyForEarlierGrowth) {

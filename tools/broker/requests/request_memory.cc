@@ -24,9 +24,10 @@ void RequestMemory::Charge::add(std::size_t bytes) {
   memory_->take(*this, bytes);
 }
 
-void RequestMemory::Charge::grow(std::size_t bytes, Loop& loop, Loop::Task granted) {
-  wanted_growth_ = bytes;  // no other thread reads it before the charge is queued
-  wait(loop, std::move(granted));
+void RequestMemory::Charge::grow(std::size_t bytes, bool is_retried, Loop& loop, Loop::Task ended) {
+  wanted_growth_ = bytes;  // no other thread reads these before the charge is queued
+  is_retried_ = is_retried;
+  wait(loop, std::move(ended));
 }
 
 /// Returns the reason that the step must wait, if any. It may give the charge the overdraft.
@@ -53,7 +54,11 @@ std::optional<RequestMemory::Lack> RequestMemory::admit_step(Charge& charge, std
 /// Charges the next step or the wanted growth, or returns the reason that it must wait.
 std::optional<RequestMemory::Lack> RequestMemory::grant(Charge& charge) {
   if (charge.wanted_growth_ > 0) {
-    if (grown_ > half_max()) return Lack::kGrowth;  // whatever its size, so that each gets its turn
+    if (grown_ > half_max()) {  // whatever its size, so that each gets its turn
+      // Thousands of such requests would pile up, each with a megabyte to write.
+      if (charge.is_retried_ && charge.account_->is_closed_) return std::nullopt;
+      return Lack::kGrowth;
+    }
     const std::size_t bytes = std::exchange(charge.wanted_growth_, 0);
     charge.grown_ += bytes;
     charge.account_->grown_ += bytes;
@@ -126,6 +131,7 @@ void RequestMemory::abandon(Account& account) {
   const std::lock_guard lock(mutex_);
   account.is_closed_ = true;
   abandoned_ += account.used_ - account.grown_;
+  if (account.waiting_ != nullptr && account.waiting_->is_retried_) retry(*account.waiting_);
 }
 
 void RequestMemory::excuse(std::size_t bytes) {

@@ -69,8 +69,11 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
     /// Charges memory that the handler already uses. It may exceed every limit.
     void add(std::size_t bytes);
     /// Charges the `bytes` that the request's batches will take after validation, and then posts
-    /// `granted` to `loop`. REQUIRES: the request is complete, and `bytes` > 0.
-    void grow(std::size_t bytes, Loop& loop, Loop::Task granted);
+    /// `ended` to `loop`. With `is_retried`, the wait also ends when the connection closes, since
+    /// its client cannot get a response. REQUIRES: the request is complete, and `bytes` > 0.
+    void grow(std::size_t bytes, bool is_retried, Loop& loop, Loop::Task ended);
+    /// Whether `grow` has charged its bytes. REQUIRES: its wait has ended.
+    bool has_grown() const { return grown_ > 0; }
 
    private:
     friend class RequestMemory;
@@ -83,6 +86,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
     std::size_t used_ = 0;  // these two, and the added bytes
     // While it waits.
     std::size_t wanted_growth_ = 0;
+    bool is_retried_ = false;
     std::optional<Lack> lack_;
     std::list<Charge*>::iterator place_;
     Loop* loop_ = nullptr;

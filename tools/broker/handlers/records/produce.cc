@@ -198,10 +198,16 @@ void ProduceCall::run_codec(Loop::Task work, void (ProduceCall::*next)()) {
 void ProduceCall::await_growth() {
   if (growth_bytes_ == 0) return submit();
   request_bytes_ += static_cast<std::int64_t>(growth_bytes_);
-  context_.charge->grow(growth_bytes_, loop_, [this, self = shared_from_this()] {
-    std::erase_if(slots_, [this](const Slot& slot) { return postpone_if_stalled(slot); });
-    slots_.empty() ? await_followers() : submit();
-  });
+  context_.charge->grow(
+      growth_bytes_, request_.acks != 0, loop_, [this, self = shared_from_this()] {
+        if (!context_.charge->has_grown()) {
+          for (const Slot& slot : std::exchange(slots_, {}))
+            postpone(slot.partition->name.topic, slot, KafkaError::kRequestTimedOut,
+                     "the connection closed while the batch waited for memory");
+        }
+        std::erase_if(slots_, [this](const Slot& slot) { return postpone_if_stalled(slot); });
+        slots_.empty() ? await_followers() : submit();
+      });
 }
 
 void ProduceCall::submit() {
