@@ -72,7 +72,7 @@ TEST(SimRun, AccusesNobodyOfWhatTheHarnessDid) {
 // On a full disk, one append fails before a reload, and the next ones after it, at the same offset.
 TEST(SimRun, AllowsForAReloadBetweenTheErrorsOfPipelinedAppends) {
   SeedsOptions options;
-  options.first = options.last = 2964473324;
+  options.last = options.first = 2964473324;
   options.workloads = Workloads::kLog;
 
   EXPECT_EQ(text_of(run_seeds(options).tally.failures), "");
