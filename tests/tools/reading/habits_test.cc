@@ -148,6 +148,28 @@ TEST_F(OperatorHabits, FollowingStopsWhenTheTopicIsCreatedAgain) {
   EXPECT_TRUE(has(read_and_remove(at("errors")), "deleted and created again"));
 }
 
+// The notice of the open transaction shows that the follower has chosen its start.
+TEST_F(OperatorHabits, FollowingKeepsItsStartWhenACachedBatchWasReplaced) {
+  const std::string open = batches(0, 1) + in_transaction({7, 0}, 1);
+  const auto log_with = [&](char letter) {
+    return open + batch({.base_offset = 2}, std::string(3000, letter)) + batches(3, 4);
+  };
+  put(file_of("d/t-0", 0), open);
+  put("old", log_with('o'));
+  put("new", log_with('n') + marker(7, 4, ControlType::kAbort));
+  put("follow.sh", text(R"(
+    cd {}
+    replace() {{ dd if=$1 of={} bs=1M conv=notrunc status=none; }}
+    timeout 60 {} consume d/t-0 --follow --from latest --max 2 2>&1 >printed |
+      (read -r; replace old; sleep 1; replace new; cat)
+  )",
+                        at(""), file_of("d/t-0", 0), ONCELOG_PROGRAM));
+
+  EXPECT_EQ(std::system(("bash " + at("follow.sh")).c_str()), 0);  // NOLINT(concurrency-mt-unsafe)
+
+  EXPECT_EQ(read_and_remove(at("printed")), std::string(3000, 'n') + "\nv\n");
+}
+
 TEST_F(OperatorHabits, ProgressIsShownOnlyOnATerminalAndThenErased) {
   const int terminal = ::posix_openpt(O_RDWR | O_NOCTTY);
   std::array<char, 4096> buffer{};

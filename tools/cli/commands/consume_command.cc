@@ -223,6 +223,7 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       files, options.directory,
       {.high_watermark = options.high_watermark, .trusts_sealed_segments = true});
   TopicId topic = kNoTopicId;
+  bool is_start_fixed = false;
   for (int reopened = 0;;) {
     std::optional<Progress> loading;
     if (progress.next == kNoOffset) loading.emplace(text("loading {}", options.directory));
@@ -245,7 +246,7 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       const bool deleted = done.error().code == ErrorCode::kNotFound;
       if (!deleted || ++reopened > kReopensMax) return fail(done.error());
       // Its writer deleted a segment meanwhile: on with what is there now.
-      if (progress.records == 0) progress.next = kNoOffset;
+      if (progress.records == 0 && !is_start_fixed) progress.next = kNoOffset;
       follower.reset();
       continue;
     }
@@ -255,6 +256,8 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (options.json) print_consume_summary(files, *reader, progress);
       return kExitFine;
     }
+    // A start that depends on the log's end would now skip what has been appended since.
+    is_start_fixed = options.last || options.from == "latest";
     stall.after_poll(*reader, options, progress.next);
     std::this_thread::sleep_for(kFollowInterval);
   }
