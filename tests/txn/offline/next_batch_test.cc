@@ -131,6 +131,7 @@ TEST(NextBatch, IsNotInAValueThatHasTheSameOffsets) {
     const std::string outer = with_wrong_crc(stored_batch(0, stored_batch(inner) + "end"));
     EXPECT_EQ(valid_offsets_in(outer + stored_batch(1)), Offsets{1});
     EXPECT_EQ(valid_offsets_in(outer), Offsets{});
+    EXPECT_EQ(valid_offsets_in(outer + std::string(8192, '\0')), Offsets{});
   }
 }
 
