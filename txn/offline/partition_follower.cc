@@ -31,7 +31,8 @@ Result<bool> load_new_batches(const std::vector<WrittenBatches>& written,
     return with_batch_cache(std::move(file), journaled, segment.summary);
   };
   const auto cache = [&loaded](Offset base, const ScannedBatch& batch) {
-    loaded.appended.add(base, batch.position, batch.bytes);
+    if (batch.bytes.size() >= BatchCache::kBatchBytesMin)
+      loaded.appended.add(base, batch.position, batch.bytes);
   };
   return load_appended_batches({open, cache}, loaded.view.checkpointed_state(loaded.directory),
                                rolled, loaded.log);

@@ -74,6 +74,8 @@ class MeteredFiles final : public ForwardingFileSystem {
 constexpr std::int64_t kBlockBytes = 4096;
 /// With its headers, such a batch fills two blocks of the journal.
 constexpr std::int64_t kFollowedBytes = 8000;
+/// A cached batch's header, and the samples with which that read watches its segment.
+constexpr std::int64_t kConfirmingBytes = 400;
 
 /// A running store, and a consumer in another process that has read the first record.
 struct MeteredFollower {
@@ -152,7 +154,8 @@ TEST(FollowerReads, ABatchThatBypassesTheJournalIsReadOnce) {
     MeteredFollower reader(false);
     const BytesByFile read = reader.follow(kPolls, batches);
 
-    EXPECT_LT(read.segments / kPolls, batches * kFollowedBytes * 5 / 4 + 8 * kBlockBytes)
+    EXPECT_LT(read.segments / kPolls,
+              batches * (kFollowedBytes * 5 / 4 + kConfirmingBytes) + 8 * kBlockBytes)
         << batches;
   }
 }
@@ -163,7 +166,9 @@ TEST(FollowerReads, AJournaledBatchIsReadOnceFromTheJournal) {
     const BytesByFile read = reader.follow(polls, batches);
 
     EXPECT_LE(read.journal / polls, batches * 2 * kBlockBytes * 9 / 8 + 8 * kBlockBytes) << batches;
-    EXPECT_LT(read.segments / polls, batches * kFollowedBytes / 5 + kBlockBytes) << batches;
+    EXPECT_LT(read.segments / polls,
+              batches * (kFollowedBytes / 5 + kConfirmingBytes) + kBlockBytes)
+        << batches;
   }
 }
 
@@ -216,7 +221,7 @@ TEST(FollowerReads, RecordsThatATransactionHoldsBackAreNotReadAgain) {
   reader.poll();
 
   EXPECT_EQ(reader.next, 103);
-  EXPECT_LT(reader.metered.take().segments, 6 * kBlockBytes);
+  EXPECT_LT(reader.metered.take().segments, 100 * kConfirmingBytes + 2 * kBlockBytes);
 }
 
 TEST(FollowerReads, BatchesThatAreTruncatedAfterTheJournalWasReadAreNotShown) {
