@@ -62,7 +62,7 @@ check_parts() {
   done
   touch previous
   expect_parts '' produce
-  local common='base cli_base html json process tools_headers'
+  local common='base cli_base html json mounts process tools_headers'
   expect_parts '' bench mixed --dir .
   expect_targets "$common oncelog bench_base bench_mixed" bench mixed --dir .
   expect_parts '' torture run --help
