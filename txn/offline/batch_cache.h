@@ -21,8 +21,9 @@ class BatchCache {
  public:
   /// An open transaction or the high watermark can hold records back for many polls.
   static constexpr std::size_t kBytesMax = std::size_t{32} << 20;
-  /// Reading smaller batches again, many at a time, is cheaper than `confirm_cached_batch`.
-  static constexpr std::size_t kBatchBytesMin = 2 << 10;
+  /// Reading smaller batches again, many at a time, is cheaper than `confirm_cached_batch`, whose
+  /// read also checks up to 4 KiB of the view's samples.
+  static constexpr std::size_t kBatchBytesMin = 6 << 10;
 
   /// Drops the oldest batches beyond kBytesMax. Ignores `batches` unless the others precede them.
   void add(Offset segment_base, std::int64_t position, std::span<const std::byte> batches);

@@ -134,7 +134,8 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
     const BatchHeader& header = batch->header;
     scan.bytes += header.size_bytes();
     if (header.last_offset() < scan.next) continue;
-    if (!loaded_.appended.find(options.segment_base, batch->position).empty())
+    if (header.base_offset < loaded_.previous_end &&
+        !loaded_.appended.find(options.segment_base, batch->position).empty())
       ONCELOG_TRY(confirm_cached_batch(*stored, batch->position, batch->bytes));
     if (expected < scan.end)
       ONCELOG_TRY(check_not_displaced(*file, segment, *batch, expected, scanner.buffered()));

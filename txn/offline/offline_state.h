@@ -20,6 +20,7 @@ struct OfflineLog {
   std::optional<Offset> known_high_watermark;
   PartitionView view;        ///< through which `log` was loaded
   BatchCache appended = {};  ///< by a PartitionFollower
+  Offset previous_end = 0;   ///< the log end at that follower's previous poll
 };
 
 ProducerInfo describe_producer(ProducerId producer_id, const ProducerEntry& entry);

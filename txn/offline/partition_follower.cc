@@ -34,6 +34,7 @@ Result<bool> load_new_batches(const std::vector<WrittenBatches>& written,
     if (batch.bytes.size() >= BatchCache::kBatchBytesMin)
       loaded.appended.add(base, batch.position, batch.bytes);
   };
+  loaded.previous_end = loaded.log.log_end;
   return load_appended_batches({open, cache}, loaded.view.checkpointed_state(loaded.directory),
                                rolled, loaded.log);
 }

@@ -152,7 +152,7 @@ TEST_F(OperatorHabits, FollowingStopsWhenTheTopicIsCreatedAgain) {
 TEST_F(OperatorHabits, FollowingKeepsItsStartWhenACachedBatchWasReplaced) {
   const std::string open = batches(0, 1) + in_transaction({7, 0}, 1);
   const auto log_with = [&](char letter) {
-    return open + batch({.base_offset = 2}, std::string(3000, letter)) + batches(3, 4);
+    return open + batch({.base_offset = 2}, std::string(8000, letter)) + batches(3, 4);
   };
   put(file_of("d/t-0", 0), open);
   put("old", log_with('o'));
@@ -167,7 +167,7 @@ TEST_F(OperatorHabits, FollowingKeepsItsStartWhenACachedBatchWasReplaced) {
 
   EXPECT_EQ(std::system(("bash " + at("follow.sh")).c_str()), 0);  // NOLINT(concurrency-mt-unsafe)
 
-  EXPECT_EQ(read_and_remove(at("printed")), std::string(3000, 'n') + "\nv\n");
+  EXPECT_EQ(read_and_remove(at("printed")), std::string(8000, 'n') + "\nv\n");
 }
 
 TEST_F(OperatorHabits, ProgressIsShownOnlyOnATerminalAndThenErased) {

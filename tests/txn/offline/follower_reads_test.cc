@@ -74,7 +74,7 @@ class MeteredFiles final : public ForwardingFileSystem {
 constexpr std::int64_t kBlockBytes = 4096;
 /// With its headers, such a batch fills two blocks of the journal.
 constexpr std::int64_t kFollowedBytes = 8000;
-/// A cached batch's header, and the samples with which that read watches its segment.
+/// The header of a batch that was held back, and the samples of a segment that ends with a marker.
 constexpr std::int64_t kConfirmingBytes = 400;
 
 /// A running store, and a consumer in another process that has read the first record.
@@ -154,8 +154,7 @@ TEST(FollowerReads, ABatchThatBypassesTheJournalIsReadOnce) {
     MeteredFollower reader(false);
     const BytesByFile read = reader.follow(kPolls, batches);
 
-    EXPECT_LT(read.segments / kPolls,
-              batches * (kFollowedBytes * 5 / 4 + kConfirmingBytes) + 8 * kBlockBytes)
+    EXPECT_LT(read.segments / kPolls, batches * kFollowedBytes * 5 / 4 + 8 * kBlockBytes)
         << batches;
   }
 }
@@ -166,9 +165,7 @@ TEST(FollowerReads, AJournaledBatchIsReadOnceFromTheJournal) {
     const BytesByFile read = reader.follow(polls, batches);
 
     EXPECT_LE(read.journal / polls, batches * 2 * kBlockBytes * 9 / 8 + 8 * kBlockBytes) << batches;
-    EXPECT_LT(read.segments / polls,
-              batches * (kFollowedBytes / 5 + kConfirmingBytes) + kBlockBytes)
-        << batches;
+    EXPECT_LT(read.segments / polls, batches * kFollowedBytes / 5 + kBlockBytes) << batches;
   }
 }
 
