@@ -62,9 +62,9 @@ check_parts() {
   done
   touch previous
   expect_parts '' produce
-  local common='base cli_base html json mounts process tools_headers'
+  local common='base cli_base html json process tools_headers'
   expect_parts '' bench mixed --dir .
-  expect_targets "$common oncelog bench_base bench_mixed" bench mixed --dir .
+  expect_targets "$common mounts oncelog bench_base bench_mixed" bench mixed --dir .
   expect_parts '' torture run --help
   expect_targets "$common block_recorder crash_test disk sim torture_run" torture run --help
   expect_parts BROKER serve

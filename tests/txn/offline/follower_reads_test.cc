@@ -164,7 +164,7 @@ TEST(FollowerReads, AJournaledBatchIsReadOnceFromTheJournal) {
     MeteredFollower reader(true);
     const BytesByFile read = reader.follow(polls, batches);
 
-    EXPECT_LE(read.journal / polls, batches * 2 * kBlockBytes * 9 / 8 + 8 * kBlockBytes) << batches;
+    EXPECT_LE(read.journal / polls, 2 * kBlockBytes * batches * 9 / 8 + 8 * kBlockBytes) << batches;
     EXPECT_LT(read.segments / polls, batches * kFollowedBytes / 5 + kBlockBytes) << batches;
   }
 }
