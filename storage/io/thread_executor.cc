@@ -25,6 +25,8 @@ ThreadExecutor::~ThreadExecutor() {
   stop();
   for (std::thread& thread : threads_)
     thread.join();
+  while (callers_ > 0)  // a task can end, and cause this call, before its `run` has returned
+    std::this_thread::yield();
 }
 
 void ThreadExecutor::stop() {
@@ -34,9 +36,15 @@ void ThreadExecutor::stop() {
 }
 
 void ThreadExecutor::run(std::function<void()> task) {
+  ++callers_;
+  enqueue(std::move(task));
+  work_to_do_.notify_one();  // unlocked, or the worker would wake only to wait for the mutex
+  --callers_;
+}
+
+void ThreadExecutor::enqueue(std::function<void()> task) {
   const std::lock_guard lock(mutex_);
   waiting_.push_back(std::move(task));
-  work_to_do_.notify_one();
   ++unfinished_;
   if (stopping_ || threads_.size() >= std::min(unfinished_, threads_max_)) return;
   const ThreadOrigin::Scope scope(origin_);

@@ -4,6 +4,7 @@
 // those that they add, and must not be called from a task.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
@@ -32,11 +33,13 @@ class ThreadExecutor final : public Executor {
 
  private:
   ThreadExecutor() = default;
+  void enqueue(std::function<void()> task);
   void work();
   void stop();
 
   const ThreadOrigin origin_;
-  std::mutex mutex_;  // guards the members below
+  std::atomic<int> callers_ = 0;  // of `run`
+  std::mutex mutex_;              // guards the members below
   std::condition_variable work_to_do_;
   std::deque<std::function<void()>> waiting_;
   std::size_t unfinished_ = 0;   // waiting or running
