@@ -70,8 +70,20 @@ int Shard::native_handle() {
   if (!std::exchange(is_handle_watched_, true)) {
     in_flight_.policy().set_shared();
     set_alarm(timers_.next_ns());
+    if (std::exchange(has_unsignalled_work_, false)) queue_->wake();
   }
   return handle_->get();
+}
+
+/// Makes the event loop's descriptor readable. Until somebody asks for that descriptor, this saves
+/// two system calls, because `poll` looks for work before it sleeps. REQUIRES: token_mutex_ is
+/// held, and there is no driver.
+void Shard::signal_event_loop() {
+  if (handle_ && !is_handle_watched_) {
+    has_unsignalled_work_ = true;
+  } else {
+    queue_->wake();
+  }
 }
 
 /// Makes the event loop's descriptor readable at `at_ns`. REQUIRES: token_mutex_ is held.
@@ -129,7 +141,7 @@ void Shard::post(Message message, const Prefetcher* prefetcher) {
   if (has_thread_) {
     thread_wakeup_.notify_one();
   } else {
-    queue_->wake();
+    signal_event_loop();
   }
 }
 
@@ -183,7 +195,7 @@ Shard::Waiter* Shard::release_token(bool work_is_left, bool callbacks_are_left) 
   driving_ = false;
   set_alarm(timers_.next_ns());
   poller_wakeup_.notify_one();
-  if (!has_thread_ && (work_is_left || callbacks_are_left)) queue_->wake();
+  if (!has_thread_ && (work_is_left || callbacks_are_left)) signal_event_loop();
   const bool is_earlier = timers_.next_ns() < thread_waits_until_ns_;  // than the thread's timeout
   if (has_thread_ && (callbacks_are_left || is_earlier || (work_is_left && asleep_.empty()))) {
     thread_wakeup_.notify_one();

@@ -212,6 +212,7 @@ class Shard {
   void notify_callback_runner();
   void wait_for_token(std::unique_lock<std::mutex>& lock, std::int64_t timeout_ns);
   void set_alarm(std::int64_t at_ns);
+  void signal_event_loop();
   void publish_round();
 
   AppendBudget append_budget_;
@@ -232,6 +233,7 @@ class Shard {
   std::condition_variable poller_wakeup_;  // the token is free, or callbacks are queued
   std::unique_ptr<TimedHandle> handle_;    // null without an event loop
   bool is_handle_watched_ = false;         // guarded by token_mutex_
+  bool has_unsignalled_work_ = false;      // likewise
   std::optional<std::int64_t> alarm_ns_;   // guarded by token_mutex_; none: must be set again
   bool driving_ = false;                   // guarded by token_mutex_
   bool stopping_ = false;                  // guarded by token_mutex_

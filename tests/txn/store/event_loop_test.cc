@@ -1,7 +1,10 @@
 // Driver::kCaller: an event loop that sleeps on the native handle and is never
 // forgotten.
 #include <atomic>
+#include <cstdint>
+#include <fstream>
 #include <future>
+#include <string>
 #include <thread>
 
 #include <poll.h>
@@ -43,6 +46,48 @@ TEST_P(StoreEventLoop, WakesForAMessageOfAnotherThread) {
 
   EXPECT_TRUE(run_loop(*store, [&] { return called; }));
   EXPECT_EQ(log->offsets().high_watermark, 1);
+}
+
+TEST_P(StoreEventLoop, WakesForAMessageFromBeforeItAskedForTheHandle) {
+  const std::shared_ptr<Store> store = open(options(Driver::kCaller));
+  const std::shared_ptr<Log> log = open_log(*store);
+  for (int i = 0; i < 10; ++i)
+    store->poll();
+  bool called = false;
+
+  log->append(make_batch({}), {}, [&](const Result<AppendResult>& r) { called = r.ok(); });
+
+  EXPECT_TRUE(readable(*store, 0));
+  EXPECT_TRUE(run_loop(*store, [&] { return called; }));
+}
+
+/// The write calls of this thread so far, which include those to an eventfd.
+std::int64_t own_write_calls() {
+  std::ifstream counters("/proc/thread-self/io");
+  std::int64_t count = 0;
+  for (std::string name; counters >> name >> count;) {
+    if (name == "syscw:") return count;
+  }
+  return -1;
+}
+
+TEST_P(StoreEventLoop, IsNotSignalledIfTheProgramOnlyPolls) {
+  if (own_write_calls() < 0) GTEST_SKIP() << "the kernel does not count a thread's I/O";
+  const std::shared_ptr<Store> store = open(options(Driver::kCaller));
+  const std::shared_ptr<Log> log = open_log(*store);
+  constexpr int kAppends = 100;
+  std::int64_t calls = 0;
+  for (int i = 0; i < kAppends; ++i) {
+    bool called = false;
+    const std::int64_t before = own_write_calls();
+    log->append(make_batch({}), {}, [&](const Result<AppendResult>&) { called = true; });
+    calls += own_write_calls() - before;
+    while (!called)
+      store->poll(-1);
+  }
+
+  EXPECT_EQ(calls, 0);
+  EXPECT_EQ(log->offsets().high_watermark, kAppends);
 }
 
 // A durable append is a write and, from its completion, a sync: what a round
