@@ -9,6 +9,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "storage/base/varint.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/batch_probe.h"
 
@@ -181,25 +182,27 @@ Result<bool> continues_offsets(File& file, std::int64_t invalid, std::int64_t fo
   return later && next->base_offset < later->base_offset;
 }
 
-/// What is at the end position that an invalid batch's length field claims.
-enum class Successor : std::uint8_t { kBatch, kSegmentEnd, kZeros, kUnknown };
-
-Successor successor_of(const std::optional<InvalidBatch>& next, std::int64_t bytes_left) {
-  if (bytes_left <= 0) return bytes_left == 0 ? Successor::kSegmentEnd : Successor::kUnknown;
-  if (!next || next->kind == InvalidReason::kCrc) return Successor::kBatch;
-  return next->kind == InvalidReason::kZeros ? Successor::kZeros : Successor::kUnknown;
-}
-
-bool is_batch_boundary(Successor successor) {
-  return successor == Successor::kBatch || successor == Successor::kSegmentEnd;
+/// Whether the lengths of the records in the batch at `position` add up to `end`. Those of a
+/// compressed batch do not.
+Result<bool> do_records_end_at(File& file, std::int64_t position, std::int64_t end) {
+  ONCELOG_TRY_ASSIGN(const auto header, read_header(file, position));
+  if (!header || header->codec_bits() != 0) return false;
+  position += std::int64_t{kBatchHeaderBytes};
+  for (std::int32_t left = header->record_count; left > 0; --left) {
+    std::array<std::byte, 5> field{};
+    ONCELOG_TRY(file.read_at(position, field));
+    const std::optional<std::int32_t> length = ByteCursor(field).varint();
+    if (position >= end || !length || *length <= 0) return false;
+    position += static_cast<std::int64_t>(varint_bytes(*length)) + *length;
+  }
+  return position == end;
 }
 
 /// Nothing unless the invalid batch's length field is too high, so that the log's next batch starts
-/// before `claimed`.
+/// before `claimed`. `is_boundary`: another batch starts there, or the segment ends.
 Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment,
                                                       const InvalidBatch& invalid,
-                                                      std::int64_t claimed, Successor successor) {
-  const bool is_boundary = is_batch_boundary(successor);
+                                                      std::int64_t claimed, bool is_boundary) {
   const std::optional<std::int64_t> none;
   const OpenSegment range{segment.base_offset, segment.log, is_boundary ? claimed : segment.size};
   ONCELOG_TRY_ASSIGN(const std::int64_t first, find_valid_crc(range, invalid));
@@ -207,11 +210,13 @@ Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment
   ONCELOG_TRY_ASSIGN(const bool ends_there, has_valid_crc(*segment.log, invalid.position, first));
   if (ends_there) return std::optional(first);
   // More than its length is corrupt, or the batch that was found is in one of its records.
-  if (successor == Successor::kSegmentEnd) return none;
+  ONCELOG_TRY_ASSIGN(const bool is_length_right,
+                     do_records_end_at(*segment.log, invalid.position, claimed));
+  if (is_length_right || (is_boundary && claimed == segment.size)) return none;
   ONCELOG_TRY_ASSIGN(const bool continues,
                      continues_offsets(*segment.log, invalid.position, first,
                                        is_boundary ? std::optional(claimed) : none));
-  if (continues && successor != Successor::kZeros) return std::optional(first);
+  if (continues) return std::optional(first);
   if (is_boundary) return none;
   // Its offsets may be corrupt too. Unlike batches in a record, real ones reach the segment's end.
   ONCELOG_TRY_ASSIGN(const ProbeResult probe,
@@ -233,10 +238,10 @@ Result<std::int64_t> find_next_batch(const OpenSegment& segment, InvalidBatch in
     if (claimed == invalid.position) break;
     ONCELOG_TRY_ASSIGN(std::optional<InvalidBatch> next,
                        invalid_batch_at(segment, std::min(claimed, segment.size), expected));
-    const Successor successor = successor_of(next, segment.size - claimed);
-    const bool is_boundary = is_batch_boundary(successor);
+    const bool is_boundary = next ? next->kind == InvalidReason::kCrc : claimed <= segment.size;
     if (!is_boundary && !has_usable_length(invalid)) return find_valid_crc(segment, invalid);
-    ONCELOG_TRY_ASSIGN(const auto before, find_batch_before(segment, invalid, claimed, successor));
+    ONCELOG_TRY_ASSIGN(const auto before,
+                       find_batch_before(segment, invalid, claimed, is_boundary));
     if (before) return *before;
     if (!next) return std::min(claimed, segment.size);
     invalid = *std::move(next);

@@ -135,6 +135,20 @@ TEST(NextBatch, IsNotInAValueThatHasTheSameOffsets) {
   }
 }
 
+TEST(NextBatch, IsNotAValueThatSeemsToReachTheZeroFill) {
+  std::string outer = stored_batch(0, stored_batch(9000));
+  outer.at(batch_field::kCrc.offset) ^= 1;
+
+  EXPECT_EQ(valid_offsets_in(outer + std::string(8192, '\0')), Offsets{});
+}
+
+TEST(NextBatch, IsFoundWithinALengthThatEndsInTheZeroFill) {
+  const std::string invalid = with_wrong_crc(with_length(stored_batch(0), 4096));
+  const std::string rest = stored_batch(1) + with_wrong_crc(stored_batch(2)) + stored_batch(3);
+
+  EXPECT_EQ(valid_offsets_in(invalid + rest + std::string(8192, '\0')), (Offsets{1, 3}));
+}
+
 TEST(NextBatch, BytesReadGrowLinearlyWithTheCorruptBatches) {
   for (const int batches : {100, 400}) {
     std::string bytes;
