@@ -151,11 +151,14 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
   }
   // It was truncated, even if the same batches have been appended again.
   if (scanner.end() < segment.summary.size) return segment_changed(path);
-  if (const auto& invalid = scanner.invalid_batch(); invalid && invalid->expected_offset < scan.end)
-    return make_error(ErrorCode::kDamaged, invalid->what)
-        .at(path, invalid->position)
-        .with_offset(invalid->expected_offset);
-  return Stop::kSegmentEnd;
+  const auto& invalid = scanner.invalid_batch();
+  if (!invalid || invalid->expected_offset >= scan.end) return Stop::kSegmentEnd;
+  // Part of it may be a truncated batch from the cache. A new load has none, and finds corruption.
+  if (loaded_.appended.next_position(options.segment_base, -1) != INT64_MAX)
+    return segment_changed(path);
+  return make_error(ErrorCode::kDamaged, invalid->what)
+      .at(path, invalid->position)
+      .with_offset(invalid->expected_offset);
 }
 
 /// The load has skipped the segments without a transaction index, but one may have lost that file.

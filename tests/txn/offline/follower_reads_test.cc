@@ -289,6 +289,27 @@ TEST(FollowerReads, ACachedBatchIsNotShownAfterATruncationThatLeftNoTrace) {
   EXPECT_EQ(initials, "vwv");
 }
 
+TEST(FollowerReads, AStalePartOfABatchIsNotCorruption) {
+  MeteredFollower reader(true);
+  const auto append_shifted = [&reader](std::size_t shift) {
+    for (const std::size_t bytes : {1000 + shift, 20'000 - shift, std::size_t{9000}})
+      must_append(*reader.log, make_batch({.value = std::string(bytes, 'v')}));
+  };
+  append_shifted(0);
+  ASSERT_OK(reader.follower.poll());
+  ASSERT_OK(reader.log->truncate(1));
+  append_shifted(100);
+  ASSERT_OK(reader.store->close());
+
+  const auto read = reader.follower.poll()->read({}, [](const RecordView&) { return true; });
+
+  ASSERT_FALSE(read.ok());
+  EXPECT_EQ(read.error().code, ErrorCode::kNotFound);
+  reader.follower.reset();
+  reader.poll();
+  EXPECT_EQ(reader.next, 4);
+}
+
 TEST(FollowerReads, ARestartOfTheStoreDoesNotReloadTheLog) {
   MeteredFollower reader(true);
   reader.follow(4, 50);
