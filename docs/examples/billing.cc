@@ -1,4 +1,4 @@
-// The example of README.md: writes exactly one invoice for each order.
+// The example of docs/guides/running-a-job.md: writes exactly one invoice for each order.
 // [example]
 #include <iostream>
 #include <string>

@@ -1,4 +1,5 @@
-// The example of docs/guides/concepts.md: a job with two inputs and a compacted changelog.
+// A job with state: keeps the stock of each item in a Table. Each record of its two inputs names
+// one item. Give it input with `echo tea | oncelog produce data/bought-0`.
 // [example]
 #include <iostream>
 #include <string>
