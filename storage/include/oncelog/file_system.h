@@ -7,6 +7,13 @@
 // - kUnsupported: the file system lacks `allocate` or `start_writeback`.
 // - kIo: any other system error.
 //
+// Recovery assumes only what ext4, xfs and btrfs have in common. `oncelog torture disk --table`
+// shows what each of them does on your kernel.
+// - A file must be synced before it is renamed, and its directory afterwards.
+// - A file's size can persist without its data.
+// - Changes to different files are unordered.
+// - Unsynced writes tear at 512-byte sectors.
+//
 // STABILITY  stable
 #pragma once
 

@@ -87,6 +87,10 @@ struct SystemIoOptions {
 /// Creates the operating system's Io. kAutomatic honours the environment variable ONCELOG_IO
 /// ("posix" or "uring").
 ///
+/// If root creates it, it refuses some of the symbolic links of other users; see
+/// docs/reference/library.md#running-as-root. A service's links to its directories on other disks
+/// work if the service owns those directories.
+///
 /// Errors:
 /// - kInvalidArgument: an option or ONCELOG_IO is invalid.
 /// - kUnsupported: io_uring was required and is unavailable.

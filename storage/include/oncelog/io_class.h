@@ -1,5 +1,5 @@
-// The kinds of background I/O. Each device has one scheduler, which lets them use what commits
-// leave of it. See docs/internals/architecture.md#the-io-scheduler.
+// The kinds of background I/O. Each device has one scheduler, which gives them the capacity that
+// commits do not use. See docs/internals/architecture.md#the-io-scheduler.
 //
 // STABILITY  stable
 #pragma once

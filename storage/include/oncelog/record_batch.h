@@ -175,9 +175,12 @@ struct RecordBatchOptions {
 
 /// Builds one batch. Records get consecutive offsets; the base timestamp is the first record's.
 ///
-///   RecordBatchBuilder batch({.producer = {.id = 4000, .epoch = 3}, .base_sequence = 0});
+///   RecordBatchBuilder batch;
 ///   batch.add({.timestamp_ms = now, .key = "k", .value = "v"});
 ///   Buffer bytes = std::move(batch).finish();
+///
+/// A batch needs a producer only for retries and transactions. Take its id and epoch from
+/// `TransactionCoordinator::init_producer` in each run.
 class RecordBatchBuilder {
  public:
   explicit RecordBatchBuilder(const RecordBatchOptions& options = {});

@@ -1,7 +1,8 @@
 // Error, Status and Result: the return types of every fallible call.
 //
 // Invalid input and I/O failures return an Error. An internal bug fails an assertion, also in
-// release builds. The API throws nothing but std::bad_alloc.
+// release builds. The API throws nothing but std::bad_alloc, and its headers compile with
+// -fno-exceptions -fno-rtti.
 //
 // STABILITY  stable
 #pragma once
@@ -28,7 +29,7 @@ enum class ErrorCode : std::uint8_t {
   kInvalidTimestamp,        ///< a record's timestamp is outside the allowed range
   kMessageTooLarge,         ///< a batch exceeds max.message.bytes or a decoding limit
   kRecordListTooLarge,      ///< one append is larger than segment.bytes
-  kUnsupportedFormat,       ///< legacy magic, or transactional data where it cannot be stored
+  kUnsupportedFormat,       ///< legacy magic, an unknown version, or a segment that overflows
   kUnsupportedCompression,  ///< unknown codec, or one that is not allowed here
   kOutOfOrderSequence,      ///< a producer's sequence is not the next one
   kInvalidProducerEpoch,    ///< an older producer epoch: the caller is fenced

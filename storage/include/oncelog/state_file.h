@@ -44,7 +44,7 @@ struct StateFile {
   /// Also reads a file that has neither the version line nor the checksum line. No single changed
   /// byte removes both. The caller must validate such lines, which can be empty.
   bool reads_unchecked = false;
-  /// Also reads a file that starts with the line `crc32c <8 hex digits>`, as release 0.1.4 wrote.
+  /// Also reads a file in the older layout, whose first line is `crc32c <8 hex digits>`.
   bool reads_leading_checksum = false;
 
   /// Adds the version, the checksum and, if the last of `lines` lacks it, a newline.

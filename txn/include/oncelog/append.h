@@ -24,6 +24,7 @@ struct AppendOptions {
   int transaction_version = 1;  ///< for markers: version 2 requires a bumped producer epoch
   /// For the form with a callback: a worker validates a batch that needs a codec, or a replica's
   /// append of over 256 KiB. Later appends, flushes, truncations and epoch changes of the log wait.
+  /// Batches that decompress to more than 8 MiB share a single worker, which bounds their memory.
   bool validate_in_background = false;
   /// Append only if the log ends here, so that the first record gets this offset. The end counts
   /// markers, aborted records and the appends that are accepted but not yet acknowledged, so it is

@@ -95,11 +95,15 @@ struct WaitTicket {
 
 /// A partition log. Functions list their errors in addition to these common ones:
 /// - kNotOpen: the log is closed or deleted.
-/// - kIo: I/O failed. After EMFILE, ENFILE or ENOMEM, retry. After a failed write or sync, the log
-///   is offline until it is reopened.
+/// - kIo: I/O failed. After a failed write or sync, the log is offline until it is reopened.
+/// - kIo with EMFILE, ENFILE or ENOMEM: a shortage; retry. It also fails the unacknowledged appends
+///   that depend on the call. The log recovers at its next write or close, and with
+///   `StoreOptions::background` tries that every 500 ms.
 /// - kDiskFull: a change needs space that is not available.
 /// - kDamaged: a change was attempted on a log that is read-only because of corruption.
 /// - kInvalidArgument: a blocking call was made inside a callback.
+///
+/// `Error::path` is the file concerned, or else the log's directory or name.
 ///
 /// THREADS  thread-safe. Callbacks run on the store's thread or in `Store::poll`. Those of calls
 /// made before `close` have run when it returns. A function that takes a callback does not block,
@@ -130,6 +134,13 @@ class Log {
   /// from which to continue. It does not wait for new records; `when` does. No lock is held while
   /// `visit` runs, so that may read or append. Like `fetch`, the call is allowed in a callback,
   /// where it delays the other callbacks while it waits for the disk.
+  ///
+  /// The read stops at the end that the log had at the call. But a concurrent compaction may remove
+  /// a record in favour of one that was appended meanwhile. A read without `end` or `last` then
+  /// continues to the new end, so that it misses no key.
+  ///
+  /// It begins by reading a few kilobytes. With `last`, it reads a few kilobytes for each step of a
+  /// search, and the batches from the first selected record on about twice, also aborted ones.
   ///
   /// Errors, possibly after some records were visited:
   /// - kInvalidArgument: `visit` is null, or `end`, `count` or `last` is negative. Or the caller is
@@ -203,7 +214,8 @@ class Log {
                                              FetchBuffer& buffer) const;
   /// Never blocks. Returns the result of `try_fetch` if there is one, and drops `done`. Otherwise
   /// the data directory's reader fetches into `buffer`, which must stay valid and unused until
-  /// `done` runs. `Store::close` waits for that; `Log::close` does not. Errors: those of `fetch`.
+  /// `done` runs. `Store::close` waits for that; `Log::close` does not. A stalled disk delays only
+  /// the fetches of its own logs. Errors: those of `fetch`.
   std::optional<Result<FetchPage>> fetch_async(const FetchRequest& request, FetchBuffer& buffer,
                                                std::function<void(Result<FetchPage>)> done) const;
   /// Finds the first record at or after `timestamp`, in either tier. `timestamp` can also be one
@@ -223,7 +235,8 @@ class Log {
   /// `done` is called exactly once.
   WaitId when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
               std::function<void(Result<WaitOutcome>)> done);
-  /// The blocking form.
+  /// The blocking form. Unlike a blocking append, it never runs the shard's event loop if the shard
+  /// has a thread of its own. The same holds for `Consumer::poll`.
   Result<WaitOutcome> wait(Offset offset, Isolation isolation, std::int64_t timeout_ms);
   /// For acks=all: a long poll that is ready once the high watermark is above `offset`, the last
   /// offset of an append in leader epoch `epoch`. Unlike `when`, it never mistakes a later leader's
@@ -281,7 +294,8 @@ class Log {
   ///   the hashing of compressed batches, whose hashes take one more sync to save. Retry the call.
   Result<Offset> delete_records(Offset offset);
   void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
-  /// Durably removes the batch that contains `offset` and all later ones.
+  /// Durably removes the batch that contains `offset` and all later ones. If it fails for a
+  /// shortage of descriptors or memory, the log still completes it later.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is negative.
@@ -341,7 +355,9 @@ class Log {
   /// the manifest copies the part that it has committed.
   ///
   /// A log without replicas that ends below the manifest continues at the manifest's end, if the
-  /// bucket has all its records. Opening the log does that too if the bucket responds promptly.
+  /// bucket has all its records. Opening the log does that too. It waits about 2 s for a bucket
+  /// that does not respond, or 10 s if the log is a backup.
+  ///
   /// A leader uploads a local segment again if one of its objects is missing.
   ///
   /// Errors:
@@ -354,7 +370,7 @@ class Log {
   Status sync_remote();
   void sync_remote(std::function<void(Status)> done);
   /// Stops or resumes uploads and local retention, as while another replica has no bucket. Unlike
-  /// remote.log.copy.disable, it ends with this opening, and the waiting segments count as a
+  /// remote.log.copy.disable, it ends when the log is closed, and the waiting segments count as a
   /// backlog. A running upload continues. Does no I/O and is allowed in a callback.
   void pause_uploads(bool is_paused);
   /// For replicas that learn of changed settings at different times. Without this call, a leader
@@ -408,7 +424,7 @@ class Log {
   /// Errors:
   /// - kIo, kNotFound: a file is unreadable, or a segment is missing.
   /// - kBusy: a segment looked wrong while it was being changed or the log was offline, or the log
-  /// was closed during the scrub.
+  ///   was closed during the scrub.
   Result<ScrubReport> scrub(const ScrubOptions& options = {});
   /// Runs one compaction pass, which keeps the newest record of each key in sealed segments below
   /// the last stable offset. Fetches and appends continue; segments are replaced atomically. The
@@ -435,7 +451,7 @@ class Log {
   /// 16 bytes as 22 characters of URL-safe base64; empty when the log has none.
   std::string topic_id() const;
   const RecoveryReport& recovery_report() const;
-  /// Success, unless the log is known to be damaged. A kDamaged event reports each change. Does no
+  /// Success, unless the log is known to be corrupt. A kDamaged event reports each change. Does no
   /// I/O and is allowed in a callback.
   ///
   /// Errors:
@@ -443,7 +459,7 @@ class Log {
   ///   missing or unreadable file since it was opened. The message gives the first one.
   Status integrity() const;
   LogOptions options() const;
-  /// Durably changes the named settings, as in `configure({{"retention.ms", "-1"}})`, and keeps all
+  /// Durably changes the given settings, as in `configure({{"retention.ms", "-1"}})`, and keeps all
   /// other options. Concurrent changes are applied one after another, so none is lost.
   ///
   /// Errors: those of `apply_config` and `set_options`.
@@ -470,7 +486,11 @@ class Log {
   void set_options(const LogOptions& options, std::function<void(Status)> done);
 
   /// Completes queued appends, syncs, and saves indexes and producer state. The clean-shutdown
-  /// marker is written by `Store::close`. See also `StoreOptions::close_maintenance_ms`.
+  /// marker is written by `Store::close`.
+  ///
+  /// It first spends up to `StoreOptions::close_maintenance_ms` on uploads, freeing deleted
+  /// records, retention and compaction. Uploads get at most four fifths of that time. Work whose
+  /// interval is 0 is skipped, and an unfinished upload or compaction pass is discarded.
   Status close();
 
  private:

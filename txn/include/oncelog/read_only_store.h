@@ -31,14 +31,15 @@ struct RemoteManifest;
 struct ReadOnlyOptions {
   std::vector<std::string> data_dirs = {};  ///< all of the writer's `StoreOptions::data_dirs`
   std::shared_ptr<Io> io = nullptr;         ///< null: make_system_io()
-  /// Stop at the high watermark that the writer last checkpointed, as a reader of a replica must.
+  /// Stop at the high watermark in the writer's offset checkpoint, as a reader of a replica must.
   /// Otherwise all written batches are visible, which can include some that are not yet synced.
   bool checkpointed_high_watermark = false;
 };
 
 /// A view of a log that has every record acknowledged before it was opened or refreshed. A call
 /// refreshes the view by itself if the writer has deleted, truncated, replaced or moved the files
-/// it needs.
+/// it needs. For a view that never changes, use `PartitionInspector`, which then fails with
+/// kNotFound.
 ///
 /// It does not read the bucket of a tiered log. A read or search that needs records below
 /// `PartitionOffsets::local_start` fails with kRemoteUnavailable, and has that in `Error::offset`.
@@ -51,7 +52,7 @@ class ReadOnlyLog {
 
   const TopicPartition& name() const { return name_; }
   const PartitionOffsets& offsets() const { return offsets_; }
-  /// Advances the view. It rereads the log from the writer's last checkpoint, so poll sparingly.
+  /// Advances the view. It rereads the log from the sidecar's offset, so poll sparingly.
   /// Errors, after which the view is unchanged: those of `ReadOnlyStore::open_log`.
   Status refresh();
 
@@ -101,8 +102,8 @@ class ReadOnlyStore {
   /// - kDamaged: the catalog is corrupt.
   /// - Those of `PartitionInspector::open`.
   Result<std::unique_ptr<ReadOnlyLog>> open_log(const TopicPartition& name) const;
-  /// The result of `OffsetStore::offsets` for each group, with the provisional starts, so that an
-  /// operator can reset them. Errors:
+  /// The result of `OffsetStore::offsets` for each group. It also has the provisional initial
+  /// offsets, so that an operator can reset them. Errors:
   /// - kDamaged: a record of __consumer_offsets cannot be decoded.
   /// - Those of `logs`, `open_log` and `ReadOnlyLog::read`.
   Result<std::map<std::string, std::vector<GroupOffset>>> group_offsets() const;

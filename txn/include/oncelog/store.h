@@ -112,7 +112,21 @@ struct OpenOutcome {
 /// A call that fails for lack of descriptors or memory (kIo with EMFILE, ENFILE or ENOMEM) can be
 /// repeated. Such a shortage never fails a data directory.
 ///
-/// THREADS  thread-safe, except that only one thread at a time may call `poll`.
+/// The listener is a callback, so it can receive an event after the call that caused it has
+/// returned. Without one, warnings go to standard error, and a broken pipe raises no SIGPIPE. A
+/// `Producer` that is destroyed after `close` can print a warning there despite a listener.
+///
+/// If a callback throws, the exception propagates from the call that ran it: `poll`,
+/// `PolledQueue::poll`, a function of `Producer`, or with Driver::kCaller a call that waits for
+/// callbacks, such as `close`. The other callbacks are not lost. On the store's own thread, the
+/// exception ends the process.
+///
+/// THREADS  thread-safe, except that only one thread at a time may call `poll`. A thread may exit
+/// while its I/O is in flight. A blocking call completes even if no thread calls `poll`.
+/// Overlapping blocking calls start up to `SystemIoOptions::sync_concurrency` threads named
+/// oncelog-io, which run until the store is destroyed.
+/// FORK  the store and its directory locks stay with the parent. A child must not use or destroy
+/// inherited objects, but can open a store of its own, with its own `Io`.
 /// LIFETIME  must outlive the pages fetched from its logs. Destroying it without `close` is an
 /// unclean shutdown: it waits for running I/O and releases the directory locks, and logs that are
 /// still referenced return kNotOpen. Queued callbacks run first, or are dropped with
@@ -121,13 +135,17 @@ class Store : public std::enable_shared_from_this<Store> {
  public:
   /// Locks the data directories, replays journals left by a crash and durably removes the
   /// clean-shutdown markers. It opens no log. Unknown directories are kept and listed in `notes`.
-  /// It stores the format version, after which releases before 0.2.0 refuse the directories. Kafka
-  /// refuses them until a clean `close` or `oncelog recover`.
+  /// It stores the format version in each directory. Kafka refuses the directories until a clean
+  /// `close` or `oncelog recover`.
   ///
   /// A directory that is missing, or whose disk fails, is taken offline with a kDirectoryFailed
   /// event, and the store opens with the others. Its logs are offline until it returns or is
-  /// retired. While a listed directory is unreadable or an empty mount point, no log can be
+  /// retired. While one of `data_dirs` is unreadable or an empty mount point, no log can be
   /// created, because it may exist there.
+  ///
+  /// If root opens another user's store, new files are given to that user. With your own
+  /// `StoreOptions::io`, that needs `SystemIoOptions::inherit_ownership`. A temporary file that
+  /// root leaves behind is replaced by the next user of the store.
   ///
   /// Errors:
   /// - kInvalidArgument: an option is out of range, the directories have different cluster or node
@@ -151,12 +169,16 @@ class Store : public std::enable_shared_from_this<Store> {
 
   /// Opens and recovers a log with its stored settings, or creates it with the default settings in
   /// the usable data directory with the fewest logs. A failure does not affect other logs.
-  /// `open_log(name, {})` also selects this form.
+  /// `open_log(name, {})` also selects this form. A log whose directory is a symbolic link takes
+  /// one more descriptor until the store closes.
   ///
   /// Errors:
   /// - kInvalidArgument: the name or an option is invalid, or the caller is a callback.
   /// - kNotFound: the log does not exist, and `if_missing` is kFail.
-  /// - kAlreadyExists: the log is open, or is being opened or deleted.
+  /// - kAlreadyExists: the log is open, or is being opened or deleted. Or the file system ignores
+  ///   letter case, and another log's name differs only in that.
+  /// - kLocked: through a symbolic link, another log of a running store has the same directory. The
+  ///   message names both paths.
   /// - kDamaged: recovery found corruption (see `LogOptions::on_damage`), the stored settings are
   ///   corrupt, or records are known to be lost and nobody has accepted that; see recorded_loss.h.
   /// - kPolicyViolation: the options would turn tiered storage off without
@@ -170,8 +192,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// `open_log_with` would keep. A shorter retention is reported in a kWarning event.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options,
                                         IfMissing if_missing = IfMissing::kCreate);
-  /// As `open_log(name)` with options. The log keeps every stored setting that `options.config`
-  /// does not name.
+  /// As `open_log(name)` with options. The log keeps every stored setting that is not in
+  /// `options.config`.
   ///
   /// Errors:
   /// - those of `open_log`.
@@ -208,6 +230,13 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - those of `open_log`. After kIo or kDiskFull the log may exist, empty and closed.
   /// - kInvalidArgument: the topic id is malformed, or a directory is not one of the store.
   /// - kAlreadyExists: the log exists, open or not.
+  /// - kIo with EMFILE: the topic's new logs do not fit under RLIMIT_NOFILE, so none of them is
+  ///   created. Other topics still are. `Backend::open` makes the same check, but a call that
+  ///   creates only one log does not, and existing logs are never refused.
+  ///
+  /// That check leaves the descriptors that the next start needs: one for each data directory, and
+  /// one for each thread that opens logs, or two for root in another user's directory. It leaves
+  /// none for later connections, reads or journals.
   std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
   /// As `create_logs`, but does not block and is allowed in a callback. These calls and those of
   /// `delete_logs_async` take effect in order, and waiting ones share their flushes. `close` waits
@@ -219,7 +248,7 @@ class Store : public std::enable_shared_from_this<Store> {
   ///
   /// Errors:
   /// - kNotFound: the log does not exist.
-  /// - kNotOpen: the log or the store is not open.
+  /// - kNotOpen: the log or the store is not open, as in a callback that runs during `close`.
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
 
   /// The long poll of a Fetch request: calls `done` once, as soon as one of the offsets is readable
@@ -303,12 +332,13 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kInvalidArgument: the caller is a callback.
   /// - kNotFound: the log does not exist.
   /// - kBusy: the log is being opened, moved or deleted.
+  /// - kLocked: as for `open_log`.
   /// - kIo, kDiskFull: I/O failed or the directory is offline. The log may be partly deleted;
   ///   repeat the call until it succeeds or returns kNotFound. Its transactions wait until then.
   /// - kNotOpen: the store is closed.
   Status delete_log(const TopicPartition& name);
 
-  /// Deletes the named logs, which share their flushes. Returns one status per name, in order.
+  /// Deletes several logs, which share their flushes. Returns one status per name, in order.
   /// After a crash, each log is either complete or deleted.
   ///
   /// Errors, for each log: those of `delete_log`.
@@ -343,7 +373,8 @@ class Store : public std::enable_shared_from_this<Store> {
 
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
   /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`. If a callback
-  /// throws, the exception propagates, and the next call runs the later callbacks.
+  /// throws, the exception propagates, and the next call runs the later callbacks. It does not wait
+  /// for writes or syncs beyond its timeout. Several shards still have a thread each.
   std::size_t poll(std::int64_t timeout_ns = 0);
   /// A descriptor that is readable when `poll` has work, including timers; -1 in the simulator.
   int native_handle() const;
@@ -368,9 +399,10 @@ class Store : public std::enable_shared_from_this<Store> {
   const std::vector<std::string>& notes() const;
   /// The I/O backend in use; see `Io::description`.
   std::string io_description() const;
-  /// Closes all logs, writes the checkpoints and releases the directory locks. A directory gets the
-  /// clean-shutdown marker if all its logs are clean. Kafka can then start on it, unless a crash
-  /// has left a log or a transaction to recover. Further calls wait for the first and succeed.
+  /// Closes all logs, as `Log::close` does, and waits for queued callbacks. It also writes the
+  /// offset checkpoints and releases the directory locks. A directory gets the clean-shutdown
+  /// marker if all its logs are clean. Kafka can then start on it, unless a crash has left a log or
+  /// a transaction to recover. Further calls wait for the first and succeed.
   ///
   /// Errors:
   /// - kInvalidArgument: the caller is a callback. The store remains open.
