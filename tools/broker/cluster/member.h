@@ -1,4 +1,6 @@
 // A broker's membership of a KRaft cluster: its start, its view of the metadata, and its shutdown.
+//
+// The metadata is kept only in memory, so a `__cluster_metadata-0` directory is ignored.
 #pragma once
 
 #include <atomic>

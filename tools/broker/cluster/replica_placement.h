@@ -1,5 +1,8 @@
 // The data directories that operators have chosen or cordoned, and the moves that follow from that.
 //
+// A future replica shows size 0 until its move ends. The replicas of a directory that is removed
+// from log.dirs are copied again, but a sole replica stays offline while its files exist.
+//
 // INVARIANTS  A choice is stored before it is acknowledged. It ends when the replica is in place,
 // its move has failed, or its topic is deleted. THREADS  the loop's.
 #pragma once

@@ -1,5 +1,9 @@
 // Repairs damaged replicas in place: checks each segment against its summary, and replaces those
-// that fail with the same batches from another replica. See docs/reference/cluster.md#repair-rules.
+// that fail with the same batches from another replica. See rule 4 in health_rules.h.
+//
+// A repair reads the whole local replica once. The whole partition must be copied instead if the
+// others have compacted or deleted part of the range, the segment has uncommitted batches or no
+// summary, a shortened one has lost batches that have none, or the broker lacks Read on the topic.
 //
 // The replicas take turns, one segment at a time, so they share one rate and one connection, and a
 // large replica or one that must wait does not delay the others.

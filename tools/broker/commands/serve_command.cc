@@ -372,8 +372,10 @@ void add_serve(Cli& cli) {
           "With process.roles=broker in --config it joins a KRaft cluster. TLS, SASL and ACLs\n"
           "are off unless Kafka's settings (listeners, ssl.*, sasl.*, ...) turn them on.\n"
           "By default, records are synced to disk before they are acknowledged. A single node\n"
-          "keeps them until a retention is set, and a member of a cluster for seven days.\n"
-          "SIGTERM shuts down cleanly.",
+          "keeps them until a retention is set, and a broker in a cluster for seven days.\n"
+          "Options take precedence over --config. In a cluster, listeners and\n"
+          "advertised.listeners replace --listen, --port and --advertise.\n"
+          "SIGTERM, SIGINT and SIGHUP shut it down cleanly.",
           "oncelog serve data & echo hello | kcat -b 127.0.0.1 -t greetings -P")
       .texts("DIR,--data", arguments->data_dirs,
              "data directories, one per disk; created if new (default: log.dirs)")
@@ -385,18 +387,21 @@ void add_serve(Cli& cli) {
       .text("--config", arguments->config_file,
             "file of broker settings, such as Kafka's server.properties")
       .texts("--override", arguments->overrides,
-             "NAME=VALUE of a broker setting, such as log.retention.hours=24; repeatable")
+             "NAME=VALUE of a broker setting, such as log.retention.hours=24; repeatable; an "
+             "unsupported name is an error")
       .number("--status-port", arguments->status_port,
               "port of a status page on 127.0.0.1, with /metrics for Prometheus; 0: any", 0, 65535)
       .text("--monitoring", arguments->monitoring_address,
             "HOST:PORT for /metrics, /livez and /readyz only, without authentication")
       .flag("--check-config", arguments->check_config,
-            "list all problems of the settings, and start nothing")
+            "list all problems of the settings, and exit with 2 if one is an error; loads the "
+            "certificates, but opens no port, data directory or bucket")
       .number("--partitions", arguments->partitions, "partition count of new topics (default 1)", 1,
               10'000)
       .flag("--no-auto-create", arguments->no_auto_create, "disable automatic topic creation")
       .choice("--durability", arguments->durability, {"durable", "written"},
-              "durability of acks=1; acks=all always waits for fsync")
+              "written: acks=1 returns before the fsync, on a single node only; acks=all always "
+              "waits for it")
       .choice("--commit", arguments->commit, {"auto", "journal", "per-log"},
               "sync one shared journal, or each partition's segment; auto: per-log only with "
               "Kafka's metadata log on a single node")

@@ -1,4 +1,12 @@
 // The coordinators of a cluster member.
+//
+// Clients get COORDINATOR_NOT_AVAILABLE, and retry, while the internal topic is being created or
+// was refused, or while its partition is unreadable, is below min.insync.replicas, or replicates
+// slower than offsets.commit.timeout.ms. A transactional Produce that cannot reach its coordinator
+// gets NOT_ENOUGH_REPLICAS.
+//
+// During a network partition, a producer may send its commit to a coordinator that was replaced. It
+// then gets a retriable error, where Kafka 4.4 can return the fatal INVALID_TXN_STATE.
 #pragma once
 
 #include <memory>

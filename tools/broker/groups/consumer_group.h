@@ -1,4 +1,17 @@
 // One KIP-848 group: its rules, connected to timers and storage.
+//
+// * A partition gets its next owner only after the previous one has released it, left or timed out.
+// * Each change is stored before its response, so members continue after a restart or failover, and
+//   a replaced coordinator cannot give out partitions.
+// * An offset commit with an earlier member epoch is valid for the partitions that the member has
+//   held since. A transaction with the offset of a moved partition must abort.
+// * A static member that closes keeps its partitions for a successor until its session expires.
+//   After a crash, the successor gets UNRELEASED_INSTANCE_ID until then.
+// * A pattern matches only the topics that the client may describe.
+// * If an assignment exceeds message.max.bytes, the members keep the current one. Another change of
+//   that size fails with UNKNOWN_SERVER_ERROR.
+// * The first KIP-848 member converts a classic group. It is converted back when the last such
+//   member leaves, unless it would need over 700 kB as a classic group.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,9 @@
 // The options of a broker.
+//
+// A single node's internal topics have 4 partitions instead of 50, because fewer files commit and
+// start faster. The segment, compaction and producer settings also apply to those topics, and they
+// are compacted even with log.cleaner.enable=false. A single node neither checks nor changes the
+// node.id in meta.properties.
 #pragma once
 
 #include <cstdint>

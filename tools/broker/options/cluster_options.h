@@ -1,5 +1,9 @@
 // The settings that make a broker a member of a KRaft cluster. cluster_settings.cc binds them to
 // Kafka's names.
+//
+// Some differ from their meaning in a Java broker. Fencing follows the controller's own
+// broker.session.timeout.ms. initial.broker.registration.timeout.ms also limits the wait for the
+// topics of groups. offsets.commit.timeout.ms limits both coordinators' waits for replication.
 #pragma once
 
 #include <cstdint>

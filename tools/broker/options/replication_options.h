@@ -1,4 +1,6 @@
 // The settings of partition replication, with Kafka's names and defaults.
+//
+// An oncelog leader ignores the replica.fetch.min.bytes of its followers.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +22,7 @@ struct ReplicationOptions {
   /// Whether the member sets `duplicate_search` on its logs. A simulation of an earlier release
   /// turns it off.
   bool searches_duplicates = true;
-  // oncelog's own; see docs/reference/cluster.md#damaged-replicas.
+  // oncelog's own; see docs/guides/cluster.md#repair.
   std::int64_t repair_bytes_per_second = 128 << 20;  ///< replica.repair.bytes.per.second
   std::int64_t survey_timeout_ms = 9'000;            ///< replica.survey.timeout.ms
   bool is_eligible_after_crash = true;               ///< broker.eligible.after.crash

@@ -1,5 +1,5 @@
 // The file `oncelog.in-sync-times`, from which a replica knows after a restart how long it has been
-// behind; see rule 6 of docs/reference/cluster.md#damaged-replicas.
+// behind; see rule 6 in health_rules.h.
 //
 // THREADS  the loop's. Times are those of the wall clock.
 #pragma once

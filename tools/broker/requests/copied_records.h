@@ -1,5 +1,8 @@
 // Holds and counts the record bytes that unsent Fetch responses have copied from the logs' memory,
 // from the ends of segment files, or from downloaded blocks.
+//
+// Older batches are sent with sendfile, so a consumer that lags by more than 64 KiB holds
+// descriptors but no memory. Under TLS, or after `sendfile_failed`, they are copied too.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,7 @@
 // The server's side of PLAIN and SCRAM: tokens in, tokens out.
+//
+// Unlike Kafka, SCRAM checks `c=` and refuses `m=`, as RFC 5802 requires. It accepts the repeated
+// nonce of librdkafka before 2.6.1.
 #pragma once
 
 #include <cstdint>

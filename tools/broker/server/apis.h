@@ -7,6 +7,8 @@
 //
 // and its messages are structs with a `describe` (wire.h). A reply of std::optional<Response> that
 // holds nothing sends nothing. Each row also names an authorization rule (authorization/rule.h).
+//
+// Produce starts at version 0, because librdkafka otherwise disables compression.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,7 @@
 // The SASL state of one connection: which requests may reach their handlers.
+//
+// Unlike in Kafka, another request during an exchange closes the connection without
+// ILLEGAL_SASL_STATE.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,8 @@
 // Validates changes of dynamic broker settings. Kafka's controller stores them unchecked, and
 // relies on the broker that forwards them.
+//
+// The checks are Kafka's, except for those that need a Java broker's state, such as its classes,
+// key stores, listeners and thread counts. Such changes should be sent to a Java broker.
 #pragma once
 
 #include <map>

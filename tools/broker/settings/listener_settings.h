@@ -1,4 +1,7 @@
 // Kafka's settings for the names, addresses and protocols of listeners.
+//
+// A listener binds every local address of its host, or all interfaces if it has none. A broker in a
+// cluster reaches the controllers through the first of controller.listener.names.
 #pragma once
 
 #include <map>

@@ -1,4 +1,7 @@
 // Translates Java's regular expressions for PCRE2.
+//
+// Not supported: nested classes, back references, `\b`, Unicode scripts, and flags other than `i`
+// and `s`. A group cannot capture inside a lookaround, an atomic group or a repeated group.
 #pragma once
 
 #include <string>

@@ -1,5 +1,7 @@
 // The file `oncelog.member`, which marks a data directory that a cluster member has served.
 // Its logs are replicas, so a change that bypasses their leader would make them diverge unnoticed.
+//
+// `--force` does not override it. A backup of the whole directory has it too, and Kafka ignores it.
 #pragma once
 
 #include <string>

@@ -1,5 +1,11 @@
 // The topics of a data directory, from oncelog.topics, Kafka's metadata log and the partition
-// directories. See docs/reference/broker.md for the rules that combine them.
+// directories. docs/reference/broker.md#serving-a-kafka-directory has the main rules. Further ones:
+// * Kafka's dynamic defaults become overrides of each topic.
+// * A name such as `orders-0.bak-20240131` is left alone (`directory_ignored`).
+// * A directory is recognized as stray only if it belongs to one of the last 1,000 deleted topics.
+//   Renaming it to a partition of another topic makes its records readable.
+// * A directory with an unknown id extends a topic that oncelog created, if it is numbered right
+//   after the last partition (`topic_id_mismatch`).
 //
 // THREADS  any thread. Calls block, take no lock and modify nothing.
 #pragma once

@@ -1,4 +1,17 @@
 // The handlers of the APIs for metadata, topics, configuration and data directories.
+//
+// Deliberate differences from Kafka 4.4, besides error messages and the order of elements:
+// * A single node's internal topics have leader epoch -1 in Metadata.
+// * On a single node, a change of topics responds when it is done, whatever the request's timeout.
+//   Metadata waits for the topics that it creates.
+// * CreateTopics returns no topic id with `validate_only`, and refuses `a_b` after `a.b` in the
+//   same request.
+// * DeleteTopics 6 returns a null name for an empty one.
+// * DescribeConfigs has other `synonyms` and `documentation`. It reports a default that is set in
+//   hours or minutes also in milliseconds, as static broker configuration.
+// * AlterConfigs returns INVALID_REQUEST for a repeated resource, and ignores blanks when it
+//   subtracts from a list.
+// * A name that is repeated in a describe request appears once in the response.
 #pragma once
 
 #include "tools/broker/handlers/admin/services.h"

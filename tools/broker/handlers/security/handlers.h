@@ -1,5 +1,8 @@
 // The handlers and authorization rules of the APIs for ACLs, SCRAM users and quotas. A member of a
 // cluster forwards the requests that change ACLs or users.
+//
+// Unlike in Kafka 4.4, a refused DescribeUserScramCredentials for all users returns
+// CLUSTER_AUTHORIZATION_FAILED.
 #pragma once
 
 #include "tools/broker/authorization/rule.h"

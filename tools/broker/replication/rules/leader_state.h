@@ -1,5 +1,8 @@
 // A leader's rules for one partition and one leader epoch: follower positions, the high watermark
 // and ISR changes. It does no I/O and reads no clock.
+//
+// On an idle partition, replica.lag.time.max.ms counts from the next append. As in Kafka, a delayed
+// ISR change that its leader has withdrawn can make a follower electable before it has caught up.
 #pragma once
 
 #include <cstdint>
