@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Produces the table of docs/reference/cluster.md#damaged-replicas. Each kind of damage has a
- * topic, which broker 1 leads.
+ * Produces the table of docs/guides/cluster.md#results-by-kind-of-damage. Each kind of damage has
+ * a topic, which broker 1 leads.
  */
 class DamageTest {
   private static final List<String> KEYS = IntStream.range(0, 25).mapToObj(i -> "k" + i).toList();
@@ -65,7 +65,7 @@ class DamageTest {
   }
 
   private static Map<String, String> documented(int column) throws IOException {
-    List<String> lines = Files.readAllLines(Env.source().resolve("docs/reference/cluster.md"));
+    List<String> lines = Files.readAllLines(Env.source().resolve("docs/guides/cluster.md"));
     Map<String, String> cells = new LinkedHashMap<>();
     for (Damage damage : Damage.ALL) {
       lines.stream().filter(line -> line.startsWith("| " + damage.name() + " |"))

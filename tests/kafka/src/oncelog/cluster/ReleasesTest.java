@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the releases in docs/reference/cluster.md, and the upgrade in docs/guides/cluster.md. */
+/** Checks the table of releases and the upgrade in docs/guides/cluster.md. */
 @Tag("long")
 class ReleasesTest {
   private static final TopicPartition ON_JAVA = new TopicPartition("on-java", 0);

@@ -8,11 +8,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A release of Apache Kafka, with its row of the table in docs/reference/cluster.md. */
+/** A release of Apache Kafka, with its row of the table in docs/guides/cluster.md. */
 public record Release(String version, Map<String, String> row) {
   /** Oldest first. */
   public static List<Release> supported() throws IOException {
-    List<String[]> table = Files.readAllLines(Env.source().resolve("docs/reference/cluster.md"))
+    List<String[]> table = Files.readAllLines(Env.source().resolve("docs/guides/cluster.md"))
         .stream()
         .dropWhile(line -> !line.startsWith("| Kafka release |"))
         .takeWhile(line -> line.startsWith("|"))
