@@ -4,15 +4,25 @@
 // `accept_recorded_losses`, and `oncelog recover --accept-loss` does the same.
 //
 // - It lacks records below its checkpointed high watermark. The first open records that in the
-//   partition directory.
-// - The offset checkpoints show that it has had records, but it has no directory.
-// - A journal of its data directory was corrupt or missing, which can affect any log there.
+//   partition directory. If they were known to be durable, the log is corrupt instead, and needs a
+//   repair.
+// - The offset checkpoints show that it has had records, but it has no directory. A new log
+//   shows there once it has been closed or rolled, or the offset checkpoints have been written.
+// - A journal of its data directory was corrupt or missing, which can affect any log there. No log
+//   can be created there either. The file oncelog-lost-journal-* has the suffix .corrupt, .missing,
+//   or .orphaned if a partition was removed before the replay.
+// - The journal has batches that no longer fit the log. They are saved in oncelog-damaged-* files,
+//   which no command imports.
+//
+// A recorded loss is an error of `oncelog verify` and `oncelog checkpoint`, and a kDamaged event at
+// every open. Moves and backups keep it.
 //
 // A replica (Visibility::kEmbedder) opens regardless, because it can fetch the records again, and
 // `Log::integrity` reports its loss. Readers, backups and `Store::delete_log` work too.
 //
 // The changelog of a `Table` has also lost records if it was truncated, or if it starts above the
-// offset that the table has accepted. Only `Table::open` fails for the latter.
+// offset that the table has accepted. Only `Table::open` fails for the latter. A requested
+// truncation of any other log is not a loss, and neither is erasing every key through the table.
 //
 // THREADS  any thread. Calls block and take no lock.
 //

@@ -285,14 +285,44 @@ void add_checkpoint(Cli& cli) {
           "independent, and uses reflinks where possible. DEST is created if missing and\n"
           "must not be in use. To copy a whole data directory, DEST must be empty.\n"
           "Every batch is checked. Corruption, and any partition that the copy lacks, is\n"
-          "reported and makes the command fail after it has copied the rest.",
+          "reported and makes the command fail after it has copied the rest.\n"
+          "\n"
+          "An incomplete copy can still pass `verify`. These faults exit with 1:\n"
+          "  * The source has lost records, or its oncelog.security is corrupt or lost.\n"
+          "    In JSON, \"ok\" is false.\n"
+          "  * A segment is lost, or a sealed one is corrupt (\"corruption\" in JSON). Run\n"
+          "    `repair` on the copy before you serve it.\n"
+          "  * The journal or oncelog.settings is corrupt (\"corruption\"). The copy records\n"
+          "    a corrupt journal as a loss.\n"
+          "  * The active segment is corrupt, so the partition is left out (\"missing\").\n"
+          "    Repair the source, and repeat the backup.\n"
+          "  * An expected partition has no directory (\"missing\"). If you removed it on\n"
+          "    purpose, run `recover --accept-loss` on the data directory. Then delete\n"
+          "    its topic, or create it empty with `produce`.\n"
+          "These exit with 2, and are listed in \"missing\":\n"
+          "  * A directory is obsolete after a move or deletion. To copy it, move it out\n"
+          "    of the data directory.\n"
+          "  * A partition cannot be copied for another reason than corruption.\n"
+          "\n"
+          "A partition that the copy lacks counts as lost there, so it does not open empty.\n"
+          "The copy of a log can lack segments that retention deletes meanwhile.\n"
+          "\n"
+          "An interrupted copy of a data directory keeps the file oncelog.restore, and does\n"
+          "not open. To use the partitions that it has, delete that file. It can lack those\n"
+          "of the last GiB that was copied.\n"
+          "\n"
+          "The command also fails, and the copy does not open, if a source with\n"
+          "transactions or group offsets is started during the copy, or if a running\n"
+          "source gets its first transaction or group offset.",
           "oncelog checkpoint /var/lib/kafka/data/orders-0 /var/lib/kafka/backup")
       .path("DIR", arguments->directory, "partition directory or data directory")
       .path("DEST", arguments->destination, "destination data directory")
       .flag("--hard-links", arguments->hard_links,
-            "hard-link sealed segments; a truncation by Kafka then affects both copies")
+            "hard-link sealed segments; corruption or a truncation by Kafka then affects both "
+            "copies")
       .flag("--allow-inconsistent", arguments->allows_inconsistent,
-            "copy such a directory anyway; a job on the copy can duplicate or lose records")
+            "copy a running store with transactions or group offsets; a job on the copy can "
+            "duplicate or lose records")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

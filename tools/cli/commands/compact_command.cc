@@ -191,7 +191,11 @@ void add_compact(Cli& cli) {
               "cleanup.policy=delete. Defaults come from the topic's configuration or the log's\n"
               "stored settings, or else are Kafka's. Corrupt data, and everything from the last\n"
               "stable offset on, is kept.\n"
-              "Locks the data directory, so the broker must be stopped.",
+              "Locks the data directory, so the broker must be stopped.\n"
+              "\n"
+              "The topic's configuration is read from Kafka's metadata log or oncelog.topics,\n"
+              "but not from server.properties. --drop-undecodable keeps all other records at\n"
+              "their offsets, including those of open transactions.",
               "oncelog compact /var/lib/kafka/data/__consumer_offsets-7");
   command.path("DIR", arguments->directory, "partition directory")
       .number("--segment-bytes", arguments->segment_bytes, "maximum size of a merged segment", 14,

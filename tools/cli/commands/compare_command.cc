@@ -347,7 +347,8 @@ void add_compare(Cli& cli) {
           "Find the first difference between two replicas.\n"
           "Compares the offsets, leader epoch and CRC of each batch in the range that both\n"
           "replicas contain. A longer log is a difference only with --replicas. Exits with\n"
-          "1 if they differ or a batch is invalid. Read-only.",
+          "1 if they differ or a batch is invalid. Read-only.\n"
+          "Of two data directories, it compares the partitions that both have.",
           "oncelog compare /mnt/broker1/data/orders-0 /mnt/broker2/data/orders-0")
       .path("DIR", arguments->first, "partition directory or data directory")
       .path("OTHER", arguments->second, "the same kind of directory from another broker")

@@ -1,4 +1,13 @@
 // `oncelog consume`: the records of a partition as lines, read from its files.
+//
+// --follow loads the partition again only after a truncation, deletion or compaction. Otherwise a
+// poll reads:
+// - Of the journal, each new frame once, and 16 to 32 KiB to find its end. It reads the whole file
+//   when the journal's writer starts.
+// - Of the segments, each new batch that the journal did not supply, up to a quarter more of
+//   zero-fill, and a few blocks to detect a truncation or compaction. A batch that BatchCache does
+//   not keep is read a second time to print it.
+// - Of the sidecar, the appended bytes, or all of a replaced file.
 #include <charconv>
 #include <chrono>
 #include <cstdio>
@@ -293,7 +302,21 @@ void add_consume(Cli& cli) {
           "Kafka left it and a single node now serves the directory. Without a\n"
           "checkpoint it reads to the log end, which may include unacknowledged records.\n"
           "--follow polls five times a second. --json adds base64 for bytes that are not\n"
-          "UTF-8, and `produce --input-format json` reads it back.",
+          "UTF-8, and `produce --input-format json` reads it back.\n"
+          "\n"
+          "If it stops before the log end, it says so on stderr. --follow reports an open\n"
+          "transaction after waiting for two seconds, and fails if the topic id changes,\n"
+          "because a topic that is created again restarts its offsets. --last counts only\n"
+          "the records that match the other options. Record bytes are printed unescaped.\n"
+          "A record takes about its size in memory, or two to four times that with --json,\n"
+          "in addition to its compressed batch.\n"
+          "\n"
+          "In a partition that Kafka wrote, only the unsynced segments and those with\n"
+          "aborted transactions are scanned, so use `verify` to find corruption.\n"
+          "\n"
+          "A time is a date with an optional time and zone, such as 2024-05-01 or\n"
+          "'2024-05-01 14:00+0200', or 13 digits of ms since 1970, or 0. The default zone\n"
+          "is UTC. Other numbers are refused, because they are usually seconds or dates.",
           "oncelog consume data/orders-0 --from 1200 --max 10")
       .path("DIR", options->directory, "partition directory")
       .text("--from", options->from, "first offset, or earliest (default) or latest")

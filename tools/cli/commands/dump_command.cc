@@ -290,7 +290,21 @@ void add_dump(Cli& cli) {
   cli.add("dump",
           "Print batches, records, indexes and snapshots.\n"
           "Also prints producers and transactions. Decodes internal topics. If some data\n"
-          "is corrupt, prints the rest and exits with 1. Read-only.",
+          "is corrupt, prints the rest and exits with 1. Read-only.\n"
+          "\n"
+          "The values of share and streams groups are not decoded. Expired producers are\n"
+          "omitted. With --records, a record takes about six times its size in memory.\n"
+          "\n"
+          "With --from, --to or --from-time, other batches are skipped by the indexes, and\n"
+          "their corruption is not reported. A partly read segment then has null for\n"
+          "batches, nextOffset and largestRecordTimestamp. Nothing is skipped if loading\n"
+          "the log finds corruption. A partition that Kafka wrote is still scanned once to\n"
+          "load it; give a single file to avoid that.\n"
+          "\n"
+          "A time is a date with an optional time and zone, such as 2024-05-01 or\n"
+          "'2024-05-01 14:00+0200', or 13 digits of ms since 1970, or 0. The default zone\n"
+          "is UTC. Other numbers are refused, because they are usually seconds or dates.\n"
+          "The time -1 stands for records without a timestamp.",
           "oncelog dump /var/lib/kafka/data/orders-0 --records --json")
       .path("PATH", options->path, "partition directory, or one segment, index or snapshot file")
       .flag("--records", options->records, "print records too")

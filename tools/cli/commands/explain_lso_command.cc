@@ -361,7 +361,23 @@ void add_explain_lso(Cli& cli) {
           "read_committed consumers stop at the last stable offset (LSO). Shows the open\n"
           "transactions and the records that they hide. Reads __transaction_state to name the\n"
           "transactional id and to distinguish running from hanging transactions. If the broker\n"
-          "has several data directories, give all of them as DIR or in --log-dirs. Read-only.",
+          "has several data directories, give all of them as DIR or in --log-dirs. Read-only.\n"
+          "\n"
+          "A transaction has one of these statuses:\n"
+          "  running     Its producer will end it, or its coordinator at the timeout.\n"
+          "  prepared    It waits for its application, without a timeout.\n"
+          "  committing  The coordinator has decided, and will write the marker.\n"
+          "  aborting    Likewise.\n"
+          "  hanging     The coordinator has no such open transaction for this partition.\n"
+          "  unknown     The coordinator's record is elsewhere, unreadable or outdated.\n"
+          "\n"
+          "A lagging replica of either log can make a transaction appear to hang. In a\n"
+          "stopped store, an undecided transaction of a Producer with defer_sync is also\n"
+          "shown as interrupted (\"interrupted\" in JSON), and `recover` aborts it.\n"
+          "\n"
+          "In a partition that Kafka wrote, only the unsynced segments and those with\n"
+          "aborted transactions are scanned, so use `verify` to find corruption.\n"
+          "The log is also read from an open transaction's previous marker to its end.",
           "oncelog explain-lso /var/lib/kafka/data/orders-0")
       .paths("DIR", options->paths, "partition directories or data directories of one broker")
       .text("--log-dirs", options->log_dirs,

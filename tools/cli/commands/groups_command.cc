@@ -185,7 +185,17 @@ void add_groups(Cli& cli) {
           "Show, reset or delete the offsets of consumer groups.\n"
           "Lists each committed offset and its lag, also while the store is running.\n"
           "A reset or deletion is only shown unless you add --execute, which locks the\n"
-          "data directories, so the job or broker must be stopped.",
+          "data directories, so the job or broker must be stopped.\n"
+          "Only local replicas are read and changed, so in a cluster use\n"
+          "kafka-consumer-groups.sh.\n"
+          "\n"
+          "With --json, each element of \"offsets\" has group, topic, partition, offset,\n"
+          "commitTimestamp, pending, logStartOffset, logEndOffset and lag. A reset adds\n"
+          "newOffset and newLag. An unknown value is null.\n"
+          "\n"
+          "A time is a date with an optional time and zone, such as 2024-05-01 or\n"
+          "'2024-05-01 14:00+0200', or 13 digits of ms since 1970, or 0. The default zone\n"
+          "is UTC. Other numbers are refused, because they are usually seconds or dates.",
           "oncelog groups data --group billing --to-datetime 2024-05-01 --execute")
       .paths("DATA_DIR", arguments->data_dirs, "all data directories of the store")
       .text("--group", arguments->group, "only this group; required for a change")

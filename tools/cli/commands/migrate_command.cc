@@ -226,15 +226,43 @@ void add_migrate(Cli& cli) {
           "Creates the topics with the source's retention, copies committed records exactly\n"
           "once, compares them, and translates group offsets. After an interruption, run\n"
           "the same command again, but never two at once.\n"
-          "The source is never modified. --to needs librdkafka.",
+          "The source is never modified. --to needs librdkafka.\n"
+          "\n"
+          "An empty value in --topic-config selects the cluster's default. Concurrent\n"
+          "migrations of different topics need different values of --id, whose default is\n"
+          "oncelog-migrate. Transient errors are retried until five failures without\n"
+          "progress. $ONCELOG_LIBRDKAFKA can name another file than librdkafka.so.1.\n"
+          "\n"
+          "Each topic is sent with the codec of its compression.type, or else of its last\n"
+          "compressed batch. If a record does not fit max.message.bytes, stronger\n"
+          "compression is tried, unless you give -X compression.codec.\n"
+          "\n"
+          "With --transactions, each partition is copied in one transaction. It commits\n"
+          "earlier, with a note, after half of the transaction's timeout, after an\n"
+          "interruption or a retry, or with --transaction-bytes. The timeout is one hour\n"
+          "or -X transaction.timeout.ms, but at most the cluster's limit. A resumed\n"
+          "partition keeps the mode in which it was begun. If any uses transactions, the\n"
+          "summary says so, and the JSON has needsReadCommitted.\n"
+          "\n"
+          "The command refuses a running or corrupt source, an undecided transaction, and a\n"
+          "source that may lack records. That includes a missing partition of\n"
+          "__consumer_offsets, records that are only in tiered storage, and the directories\n"
+          "of a deleted topic. It also refuses a target topic with other data or another\n"
+          "partition count, a group with active members, and any record or group that the\n"
+          "target cannot store.\n"
+          "\n"
+          "--dry-run applies every refusal, and does not disturb a running migration. It\n"
+          "cannot check Write on the topics, free disk space, limits on the number of\n"
+          "partitions, or with an old librdkafka the members of a KIP-848 group.",
           "oncelog migrate data --to kafka1:9092 --replication-factor 3")
       .paths("DIR", arguments->directories, "data directories of one broker or cluster")
       .text("--to", target.connection.brokers, "the cluster's bootstrap servers, HOST:PORT[,...]")
       .text("--to-files", arguments->to_files,
             "instead, prepare partition files with identical offsets in this new directory")
-      .texts("--topic", source.topics, "a topic name or glob pattern; repeatable (default: all)")
+      .texts("--topic", source.topics,
+             "a topic name or glob pattern; repeatable (default: all but internal ones)")
       .texts("--skip-group", source.skipped_groups,
-             "leave out the offsets of a group id or glob pattern; repeatable")
+             "leave out the offsets of a group id, which may be '', or glob pattern; repeatable")
       .texts("--topic-config", source.topic_config, "[TOPIC:]NAME=VALUE for new topics; repeatable")
       .number("--replication-factor", arguments->replication_factor,
               "of new topics (default: the cluster's)", 1, 10'000)

@@ -262,7 +262,28 @@ void add_produce(Cli& cli) {
               "is ready. By default each batch is synced before the next is written. After an\n"
               "error, prints the offsets that were stored and aborts the transaction, if any.\n"
               "Locks the data directory, so the broker must be stopped. Ctrl-C stores the\n"
-              "complete lines read so far and also aborts the transaction.",
+              "complete lines read so far and also aborts the transaction.\n"
+              "\n"
+              "Each line is a value, or a key and a value with --key-separator. A line without\n"
+              "the separator gets no key. Text in UTF-16 is refused. At an invalid line, the\n"
+              "records before it are stored, and the exit code is 2. If the log rejects a\n"
+              "batch, the error names its input lines, and none of them is stored.\n"
+              "\n"
+              "With --input-format json, each line is an object as `consume --json` prints it:\n"
+              "  {\"key\":\"alice\",\"value\":null,\"headers\":[[\"source\",\"crm\"]]}\n"
+              "Only the value is required. The members are:\n"
+              "  key, value   A string or null. A null value is a tombstone.\n"
+              "  headers      [name, value] pairs, in order. A value may be null.\n"
+              "  timestamp    Milliseconds since 1970, or -1 for none. The default is now.\n"
+              "               Ten digits are refused as seconds, unless the line has an offset.\n"
+              "  offset       Ignored.\n"
+              "  keyBase64, valueBase64, headersBase64\n"
+              "               The exact bytes. `consume` adds them if they are not UTF-8, and\n"
+              "               puts U+FFFD in the text. Remove them when you edit the text.\n"
+              "Other members are refused, and the summary line of `consume` is skipped.\n"
+              "\n"
+              "A record takes about twice its size in memory, in addition to its compressed\n"
+              "batch. JSON takes more: over 30 times its size if it consists of small numbers.",
               "seq 1000 | oncelog produce data/orders-0 --transaction");
   command.path("DIR", options->directory, "partition directory")
       .choice("--input-format", options->input_format, {"text", "json", "raw"},

@@ -428,7 +428,28 @@ void add_recover(Cli& cli) {
               "modified unless --on-damage says so. Data covered by oncelog.sidecar is not read\n"
               "again; use `verify` to check every batch. Locks the data directory, so the\n"
               "broker must be stopped. Given all data directories of an intact store, it also\n"
-              "ends the transactions that a crash of the library's Producer interrupted.",
+              "ends the transactions that a crash of the library's Producer interrupted.\n"
+              "It does not change prepared transactions, those of Kafka's clients, or those in\n"
+              "a cluster's replicas.\n"
+              "\n"
+              "These obstacles keep it from ending any transaction:\n"
+              "  * It was given one partition, or not every data directory. Give one data\n"
+              "    directory, and the others in --log-dirs. For a copy, use the copy's paths.\n"
+              "  * A partition or a journal is missing, or a loss is recorded. Restore the\n"
+              "    data, or add --accept-loss.\n"
+              "  * A log is corrupt, or this run truncated it with --on-damage cut. Repair or\n"
+              "    restore it, and run `recover` again.\n"
+              "  * A producer's epochs show that a marker or a decision was lost. End that\n"
+              "    transaction in EACH of its partitions with `abort-txn --force`, adding\n"
+              "    --commit if it had committed. Then run `recover` again.\n"
+              "\n"
+              "An obstacle does not change the exit code. With --json, check that\n"
+              "transactions.obstacles is empty. transactions.ended lists the ended\n"
+              "transactions, whose markers the offsets in \"logs\" do not include.\n"
+              "journalLosses lists the losses of journals that have not been accepted.\n"
+              "\n"
+              "--accept-loss does not repair a corrupt segment. Given a data directory, it\n"
+              "accepts the losses of all its partitions, and missing ones count as deleted.",
               "oncelog recover /var/lib/kafka/data/orders-0");
   command.path("PATH", options->path, "partition directory or data directory")
       .text("--log-dirs", options->log_dirs,

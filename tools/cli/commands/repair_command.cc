@@ -212,8 +212,10 @@ void add_repair(Cli& cli) {
               "unless --cut is given, which removes the first corrupt batch and everything\n"
               "after it, and keeps those bytes in oncelog-damaged-* files. Exits with 1 if\n"
               "errors remain. Locks the data directory, so the broker must be stopped.\n"
-              "A tiered log needs no --cut for uploaded batches: its segments up to the damage\n"
-              "are set aside, and the bucket serves them.",
+              "A tiered log needs no --cut for uploaded batches: its segments up to the\n"
+              "corruption are set aside, and the bucket serves them.\n"
+              "For a log that ends too early, --cut lowers the offset checkpoints to its end.\n"
+              "__cluster_metadata-0 is repaired only if it is given as PATH.",
               "oncelog repair /var/lib/kafka/data/orders-0 --dry-run");
   command.path("PATH", arguments->path, "partition directory or data directory")
       .flag("--cut", arguments->cut, "truncate at the first corrupt batch, keeping a copy")

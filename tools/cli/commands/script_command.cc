@@ -81,7 +81,8 @@ void add_script(Cli& cli) {
          "Run a scenario of operations and expectations.\n"
          "Reads JSON lines and runs them on a data directory (a temporary one by default) or on a\n"
          "simulated disk. Prints one JSON line per operation and exits with 1 if an expectation\n"
-         "fails. tools/cli/script/README.md in the source tree lists the operations.",
+         "fails. tools/cli/script/README.md in the source tree lists the operations.\n"
+         "A script may have up to 256 MiB.",
          "oncelog script scenario.jsonl --sim 7")
       .path("FILE", options->file, "the script")
       .text("--dir", options->directory,

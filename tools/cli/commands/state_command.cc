@@ -123,7 +123,16 @@ void add_state(Cli& cli) {
   cli.add("state",
           "Print a partition's producer and transaction state.\n"
           "Shows producers, open and aborted transactions, leader epochs and the last\n"
-          "stable offset, at the log end or at an earlier offset. Read-only.",
+          "stable offset, at the log end or at an earlier offset. Read-only.\n"
+          "\n"
+          "Like Kafka's DescribeProducers, it omits expired producers. It lists a\n"
+          "producer's cached batches only from its last expiry or sequence 0 on.\n"
+          "\n"
+          "In a partition that Kafka wrote, only the unsynced segments and those with\n"
+          "aborted transactions are scanned, so use `verify` to find corruption.\n"
+          "If a skipped segment has lost its .txnindex, its aborted transactions are\n"
+          "omitted. All segments are scanned if compaction may have removed one of an idle\n"
+          "producer's last five batches.",
           "oncelog state /var/lib/kafka/data/orders-0 --at 1200")
       .path("DIR", options->directory, "partition directory or data directory")
       .number("--at", options->at, "show the state just before this offset", 0)

@@ -63,7 +63,10 @@ void add_view(Cli& cli) {
           "Render a partition as an interactive HTML page.\n"
           "The self-contained page shows segments, each producer's batches, transactions,\n"
           "the last stable offset, corruption, snapshots and checkpoints, and lists the\n"
-          "segments in the bucket of tiered storage. Read-only.",
+          "segments in the bucket of tiered storage. Read-only.\n"
+          "\n"
+          "To get a partition with a hanging transaction, run this in the source tree:\n"
+          "  oncelog script docs/examples/view_sample.jsonl --dir sample",
           "oncelog view /var/lib/kafka/data/orders-0 -o orders.html")
       .path("DIR", arguments->directory, "partition directory")
       .text("-o,--output", arguments->page, "output file (default: log.html)")

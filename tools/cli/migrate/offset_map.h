@@ -1,7 +1,8 @@
 // Writes one partition's mapping from source to target offsets, and translates group offsets.
 //
 // FORMAT  CSV rows "source_offset,target_offset,records", one per run of records that are
-// consecutive in both logs. The last row has 0 records and maps the log end.
+// consecutive in both logs. The last row has 0 records and maps the log end. The file is named
+// TOPIC-PARTITION.csv, without the suffix if the name would exceed 255 bytes.
 #pragma once
 
 #include <cstdint>

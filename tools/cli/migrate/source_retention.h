@@ -17,8 +17,9 @@ struct DefaultRetention {
   std::vector<std::string> assumed;  ///< names of the unknown values, which keep all records
 };
 
-/// Reads the settings that are stored with the topic's `logs`. A file that cannot be read only
-/// makes values unknown.
+/// Reads the settings that are stored with the topic's `logs`. If they differ, the value that keeps
+/// most records applies. A compacted topic also gets its delete.retention.ms and
+/// min.compaction.lag.ms. A file that cannot be read only makes values unknown.
 DefaultRetention default_retention_of(const TopicEntry& entry, const std::vector<SourceLog>& logs);
 
 }  // namespace oncelog::tools::migrate

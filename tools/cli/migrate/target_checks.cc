@@ -70,7 +70,7 @@ std::string conflict_with_progress(const PlannedPartition& partition) {
   const PartitionProgress& progress = partition.progress;
   if (progress.fingerprint != partition.log->fingerprint)
     return "the target was migrated from a different source, or the source has changed since";
-  // Release 0.1.1 did not store this fingerprint.
+  // Stored progress may lack this fingerprint, which is then 0.
   const bool is_same = progress.phase == Phase::kCopying || progress.groups_fingerprint == 0 ||
                        progress.groups_fingerprint == partition.groups_fingerprint;
   return is_same ? "" : "the source's group offsets differ from those that an earlier run set";

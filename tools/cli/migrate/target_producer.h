@@ -25,6 +25,7 @@ struct TargetProducer {
 
 /// Takes the longest transaction timeout that the cluster accepts, up to an hour or the user's
 /// transaction.timeout.ms. Fences earlier runs and waits until their last transaction has ended.
+/// If the cluster's limit is unknown, the default is 15 minutes, halved until it is accepted.
 Result<TargetProducer> open_producer(const Connection& connection, const ProducerOptions& options,
                                      Client::DeliveryCallback on_delivery);
 

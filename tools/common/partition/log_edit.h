@@ -36,7 +36,7 @@ struct LogEdit {
   bool creates_log = false;
   /// Refuse __consumer_offsets and __transaction_state, with a hint at --force.
   bool refuses_internal_topics = false;
-  /// What to do instead in a cluster. A member's directory is refused, even with --force.
+  /// What to do instead in a cluster, whose directories are refused, even with --force.
   const char* cluster_alternative = "start the broker and use Kafka's tools";
   bool refuses_losses = false;  ///< its records would reuse the offsets of lost ones
 };

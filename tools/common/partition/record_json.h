@@ -1,6 +1,6 @@
 // A record as the line of JSON that `consume` prints and `produce` reads.
 //
-// FORMAT  see docs/reference/cli.md#records-as-json.
+// FORMAT  see `oncelog produce --help`.
 #pragma once
 
 #include <cstddef>

@@ -9,7 +9,7 @@
 
 namespace oncelog::tools {
 
-/// The remedy for a replica in the directory of a cluster member.
+/// The remedy for a replica in the directory of a cluster's broker.
 inline constexpr const char* kCopyReplicaAgain =
     "if another replica is in sync, move the partition's directory out of the data directory and "
     "start the broker, which copies it from the leader";

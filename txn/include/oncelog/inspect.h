@@ -56,12 +56,12 @@ struct PartitionOffsets {
 struct PartitionLayout {
   std::vector<PartitionFile> segments;   ///< by base offset; may include a completed .log.swap
   std::vector<PartitionFile> snapshots;  ///< by offset
-  std::optional<Offset> sidecar_offset;  ///< the checkpoint stored in oncelog.sidecar
+  std::optional<Offset> sidecar_offset;  ///< the offset at which oncelog.sidecar was saved
 };
 
 /// The options that the settings stored in a partition directory put in force, as
-/// `Store::stored_options` returns them. Returns nothing if it has none, as when Kafka or release
-/// 0.1 wrote it. Errors: kDamaged, kIo.
+/// `Store::stored_options` returns them. Returns nothing if it has none, as when Kafka wrote it.
+/// Errors: kDamaged, kIo.
 Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
                                                       const std::string& directory);
 
@@ -88,9 +88,9 @@ class PartitionInspector {
 
   const PartitionDirectory& directory() const;
   const PartitionOffsets& offsets() const;
-  /// What loading found. Loading may skip checkpointed data; `verify_partition` reads all of it.
-  /// `damage` also lists data that is missing below the checkpointed high watermark, and a
-  /// corrupt journal.
+  /// What loading found. Loading may skip data that the sidecar covers; `verify_partition` reads
+  /// all of it. `damage` also lists data that is missing below the checkpointed high watermark, and
+  /// a corrupt journal.
   const RecoveryReport& recovery_report() const;
   /// Sorted by first offset.
   std::vector<OpenTxnInfo> open_transactions() const;

@@ -79,10 +79,10 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
 
 /// Copies every partition of the data directory `path`, and its identity, topic configuration,
 /// producer ids and Kafka metadata log. Each partition is copied at another moment. The result
-/// names each partition that could not be copied, and each that
-/// has no directory although the source's checkpoints or `expected` list it. The library does not
-/// interpret oncelog.topics or the metadata log; `oncelog checkpoint` passes their partitions as
-/// `expected`. Each partition that the copy lacks counts as lost there; see recorded_loss.h.
+/// names each partition that could not be copied, and each that has no directory although the
+/// source's offset checkpoints or `expected` list it. The library does not interpret oncelog.topics
+/// or the metadata log; `oncelog checkpoint` passes their partitions as `expected`. Each partition
+/// that the copy lacks counts as lost there; see recorded_loss.h.
 ///
 /// A new `data_dir` has mode 0770 less the umask. A broker's ACLs and users, in oncelog.security,
 /// are copied with mode 0600. After an error or a crash, `data_dir` is incomplete and has the file

@@ -61,9 +61,8 @@ struct IdentifiedFile {
 };
 
 /// Identifies one file by its suffix, which .deleted, .cleaned or .swap may follow. A KRaft
-/// snapshot
-/// (.checkpoint) has the format of a segment. If the name does not start with a 20-digit offset,
-/// the base offset is that of the segment's first batch, or else 0. Errors:
+/// snapshot (.checkpoint) has the format of a segment. If the name does not start with a 20-digit
+/// offset, the base offset is that of the segment's first batch, or else 0. Errors:
 /// - kInvalidArgument: the suffix is unknown, or the path is not a regular file.
 Result<IdentifiedFile> identify_file(FileSystem& files, const std::string& path);
 

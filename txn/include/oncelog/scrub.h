@@ -3,6 +3,20 @@
 // A scrub runs on the calling thread, and yields the CPU and the device to commits between reads.
 // It shares locks with appends, so slow it down with `on_read`, not with a lower thread priority.
 //
+// Other operations find corruption too. The sidecar has each segment's size, last offset and a hash
+// of its batch headers; a segment from Kafka gets them at the first open. Every operation that
+// derives state from batches compares them, and reports a difference through `Log::integrity` and a
+// kDamaged event. At a corrupt segment:
+//
+// - Once the corruption is known, every fetch is checked, and fails at the corrupt batch. If two
+//   batches overlap and either may have moved, it fails at both. If a base offset may have moved
+//   within an offset gap, the whole segment is refused.
+// - Compaction cleans only below it, until it is repaired, truncated or deleted.
+// - No index or snapshot is rebuilt from it. At startup, `on_damage` decides whether the log opens.
+//   A read-only log refuses read_committed fetches of transactions whose marker may be lost.
+// - A move fails and keeps the source. A backup copies the segment and reports it.
+// - A truncation can remove it, but fails if it would keep corrupt headers.
+//
 // STABILITY  stable
 #pragma once
 
