@@ -23,7 +23,11 @@ struct Broker {
   std::int32_t port = 0;
 };
 
-/// One request. Its handler reads the body from `in`, and writes that of the response to `out`.
+/// One request. Its handler reads every field of the body from `in`, and writes those of the
+/// response to `out`. The headers and the final tagged fields are handled for it.
+///
+/// A handler gets a partition's log from `Store::find_log`. That also finds the internal topics and
+/// those of earlier runs, so a handler that must not reach them checks `partition_counts` first.
 struct Call {
   const Broker& broker;
   std::shared_ptr<std::vector<std::byte>> memory;  ///< of the request

@@ -123,7 +123,9 @@ bool transfer_all(Transfer transfer, int socket, std::span<std::byte> bytes, int
   return true;
 }
 
-/// Runs a connection's requests one at a time, so that its responses are in order.
+/// Runs a connection's requests one at a time, so that its responses are in order. The number of
+/// connections therefore bounds the requests in flight. A request that is malformed or too large
+/// closes the connection.
 void serve(const Broker& broker, int socket) {
   try {
     for (std::array<std::byte, 4> prefix{}; transfer_all(::recv, socket, prefix);) {
