@@ -1,4 +1,4 @@
-// The log layer of a replicated broker. docs/guides/replication.md explains each function.
+// The log layer of a replicated broker. docs/guides/replication.md explains it.
 //
 // THREADS  for each partition, one call at a time, except for the requests of clients. `produce`,
 // `write_marker` and `serve_fetch` respond through a callback. The other functions may block.
@@ -53,16 +53,28 @@ struct Broker {
 
 // partitions.cc
 
+/// Fails if any log cannot be opened. Logs fail independently, so a real broker can instead report
+/// that replica as offline.
 Result<Broker> start(const Settings& settings);
 Status stop(const Broker& broker, std::int64_t broker_epoch);
+/// `topic_id` is the controller's. It distinguishes the topic from an earlier one of that name, and
+/// locates its objects in a bucket. A real broker passes many logs to one `create_logs` call, so
+/// that they share their flushes.
 Result<LogPtr> create_replica(const Broker& broker, const TopicPartition& name,
                               const std::string& topic_id, const TopicConfig& config);
-/// If it succeeds, `ready` is called once the partition's coordinator, if any, has loaded it.
+/// If it succeeds, `ready` is called once the partition's coordinator, if any, has loaded it. If
+/// `ready` gets an error, repeat that `load`. With `may_lack_records`, as after an unclean
+/// election, a tiered log at least continues after the records in the bucket.
+///
+/// In a failover, a real broker starts the callback forms of these calls on all logs before it
+/// waits, so that they share their flushes.
 Status become_leader(const Broker& broker, Log& log, LeaderEpoch epoch, bool may_lack_records,
                      const Done& ready);
 Status become_follower(const Broker& broker, Log& log);
+/// segment.index.bytes cannot change while the log is open; leave it to the next `start`.
 Status reconfigure(Log& log, const TopicConfig& changes);
 Status enable_tiering(Log& log, std::int64_t local_bytes);
+/// Keeps the objects in the bucket, which other replicas may still read.
 Status delete_replica(const Broker& broker, const TopicPartition& name);
 Status delete_group_offsets(const Broker& broker, const std::string& topic);
 Status delete_uploads(const Broker& broker, const TopicPartition& name,
@@ -74,6 +86,8 @@ void produce(const LogPtr& log, LeaderEpoch epoch, oncelog::Buffer batch,
              oncelog::AppendOptions options, const oncelog::AppendCallback& respond);
 /// Returns the next offset to fetch.
 Result<Offset> send_batches(Log& log, Offset offset, std::int64_t wait_ms, int socket);
+/// The calls on `coordinator` stand for requests to the broker that coordinates the transactional
+/// id, here and in `commit_in_transaction`.
 Result<oncelog::VerificationToken> verify_write(Log& log,
                                                 oncelog::TransactionCoordinator& coordinator,
                                                 const oncelog::TransactionalProducer& producer,

@@ -51,6 +51,7 @@ Result<Broker> start(const Settings& settings) {
   ONCELOG_TRY_ASSIGN(const auto store, oncelog::Store::open(options));
   ONCELOG_TRY(open_replicas(*store, settings.topics));
 
+  // Both need the partition count of __consumer_offsets.
   const oncelog::OffsetStoreOptions replicated{
       .partitions = kInternalPartitions,
       .replication = oncelog::OffsetReplication{.timeout_ms = kRequestTimeoutMs}};
@@ -80,7 +81,7 @@ Result<LogPtr> create_replica(const Broker& broker, const TopicPartition& name,
 
 Status become_leader(const Broker& broker, Log& log, LeaderEpoch epoch, bool may_lack_records,
                      const Done& ready) {
-  ONCELOG_TRY(log.integrity());  // followers would truncate what a damaged leader has lost
+  ONCELOG_TRY(log.integrity());  // followers would truncate what a corrupt leader has lost
   const oncelog::RemoteState remote = log.remote_state();
   bool needs_bucket =
       remote.manifest && (may_lack_records || remote.needs_restart || remote.awaits_bucket);

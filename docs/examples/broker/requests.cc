@@ -48,6 +48,13 @@ void produce(const LogPtr& log, LeaderEpoch epoch, oncelog::Buffer batch,
   });
 }
 
+/// A real response also has the page's offsets and `aborted()`. In two cases, it is cheaper to
+/// fetch without `file_ranges_only`, and to copy the batches:
+/// - `Log::file_bytes_from` shows that only a few KiB remain.
+/// - The batches are at or past `Log::file_end`, and so only in the journal's memory. File ranges
+///   for them need a temporary file; `stop_at_file_end` ends a page of ranges before them.
+/// Legacy batches must be sent as they are stored. So set `convert_legacy` to false in such a
+/// fetch, and fetch ranges if it fails with kUnsupportedFormat.
 Result<Offset> send_batches(Log& log, Offset offset, std::int64_t wait_ms, int socket) {
   oncelog::FetchRequest request{
       .offset = offset, .isolation = Isolation::kReadCommitted, .file_ranges_only = true};
