@@ -1,5 +1,6 @@
-// Which settings of a log were named, and how two copies of them are ordered. For a broker, which
-// has defaults and a copy of its own; see docs/reference/configuration.md#stored-settings.
+// Which settings of a log were explicitly set, and which of two copies of them is newer. For a
+// broker, which has defaults and a copy of its own; see
+// docs/reference/configuration.md#stored-settings.
 //
 // THREADS  any thread. Calls that can fail block, unless they take a callback or only parse text.
 //
@@ -29,8 +30,8 @@ struct SettingsRevision {
   std::uint64_t id = 0;     ///< distinguishes the branches of a history that has forked
   friend bool operator==(const SettingsRevision&, const SettingsRevision&) = default;
 };
-/// The last 16 revisions and the last of each writer, ending with the current one. It is empty for
-/// settings that release 0.1.5 or an earlier one wrote.
+/// The last 16 revisions and the last of each writer, ending with the current one. It is empty if
+/// the settings file has no origin.
 using SettingsHistory = std::vector<SettingsRevision>;
 
 enum class SettingsOrder : std::uint8_t { kSame, kEarlier, kLater, kUnknown };
@@ -50,8 +51,9 @@ enum class SettingsDefaults : std::uint8_t { kLibrary, kBroker };
 
 /// Why the settings of a log have their values.
 struct SettingsOrigin {
-  std::map<std::string, std::string> named = {};  ///< even if they equal a default
-  /// Values that keep records in place of a default, until someone names or resets the setting.
+  /// The explicitly set values, even if they equal a default.
+  std::map<std::string, std::string> named = {};
+  /// Values that keep records in place of a default, until someone sets or resets the setting.
   std::map<std::string, std::string> kept = {};
   SettingsDefaults defaults = SettingsDefaults::kLibrary;  ///< of the other settings
   SettingsHistory history = {};
@@ -72,7 +74,7 @@ bool keeps_more_records(const LogOptions& first, const LogOptions& second);
 LogOptions keeping_records_of(LogOptions options, const LogOptions& other);
 
 /// The settings in a partition directory as their writer stored them, or nothing if it has none.
-/// If the file has no origin, the values that differ from its release's defaults are named.
+/// If the file has no origin, the values that differ from its defaults count as explicitly set.
 ///
 /// Errors:
 /// - kDamaged: the file is corrupt.
@@ -100,7 +102,7 @@ struct LogWithOrigin {
 };
 /// Opens exactly these existing logs, and sets their settings. On a full disk those take effect,
 /// and are stored later. Until such a log is closed, it behaves as in Kafka: a retention or policy
-/// that is not named applies too, and retention.ms does not shorten segment.ms.
+/// that is not explicitly set applies too, and retention.ms does not shorten segment.ms.
 ///
 /// Errors, for each log: those of `Store::open_logs` and `set_log_settings`.
 std::vector<OpenOutcome> open_logs_as(Store& store, const std::vector<LogWithOrigin>& logs);

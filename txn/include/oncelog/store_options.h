@@ -33,28 +33,32 @@ enum class CommitStrategy : std::uint8_t {
 };
 
 struct StoreOptions {
-  /// Kafka's log.dirs. Each is locked, and created if new, with mode 0770 less the umask. Relative
-  /// paths are resolved against the working directory at the time of `Store::open`.
+  /// Kafka's log.dirs, as distinct paths. Each is locked, and created if new, with mode 0770 less
+  /// the umask. Relative paths are resolved against the working directory at the time of
+  /// `Store::open`.
   std::vector<std::string> data_dirs = {};
   std::shared_ptr<Io> io = nullptr;  ///< null: make_system_io()
   Driver driver = Driver::kOwnThread;
-  /// Enables periodic work: checkpoints, flush.ms, syncs of idle logs, disk health checks, freeing
-  /// the space of deleted records and compaction of the internal topics.
+  /// Enables periodic work: saving offset checkpoints and sidecars, flush.ms, syncs of idle logs,
+  /// transaction timeouts, disk health checks, freeing the space of deleted records and compaction
+  /// of the internal topics.
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
   /// `compact` run on every open log; 0 disables one, and `maintenance` all three. The first run
-  /// is after at most 30 s, except for expiry, which an open applies anyway. Each shard compacts
-  /// its logs one at a time, the dirtiest first.
+  /// is after at most 30 s. Expiry, which an open applies anyway, first waits a whole interval, so
+  /// that producers can retry after a crash. Each shard compacts its logs one at a time, the
+  /// dirtiest first.
   std::int64_t retention_interval_ms = 300'000;
   std::int64_t producer_expiry_interval_ms = 600'000;
   std::int64_t compaction_interval_ms = 15'000;
-  /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
+  /// Maximum cached descriptors of sealed segments, >= 8. A quarter of RLIMIT_NOFILE caps it.
   std::size_t open_files_max = 1024;
   /// Logs that `open_logs` recovers concurrently, 1..64. With many logs it raises this to eight per
   /// data directory, as far as RLIMIT_NOFILE has 512 descriptors for each.
   std::uint32_t recovery_threads = 2;
-  /// Written to the clean-shutdown marker. With -1, the epoch found at startup is kept unless a log
-  /// was truncated or deleted: Kafka's controller takes it as proof that no record was lost.
+  /// Written to the clean-shutdown marker, unless `Store::close` is given an epoch. With -1, the
+  /// epoch found at startup is kept unless a log was truncated or deleted: Kafka's controller takes
+  /// it as proof that no record was lost.
   std::int64_t broker_epoch = -1;
   /// For the meta.properties of a new store; a directory that is added later gets the store's ids.
   /// An empty cluster id is generated.
@@ -69,18 +73,22 @@ struct StoreOptions {
   /// load up to three times the memory that its busy logs need.
   std::int64_t journal_bytes_max = 0;
   /// With `background`, the space that the files `oncelog.reserve*` hold in each data directory; 0
-  /// disables them. On a full disk it is released for transaction markers, checkpoints, retention,
-  /// startup and shutdown. Other appends fail with kDiskFull until the reserve is restored. More is
-  /// held if the logs need it to close, and with kSharedJournal for the batches in memory.
+  /// disables them. On a full disk it is released for transaction markers, checkpoint files,
+  /// sidecars, retention, startup and shutdown. Other appends fail with kDiskFull until the reserve
+  /// is restored. More is held if the logs need it to close, and with kSharedJournal for the
+  /// batches in memory.
   std::int64_t reserve_bytes = 16 << 20;
   /// For tools that modify single logs of a stopped broker. The store keeps `*-delete` directories
   /// and checkpointed high watermarks, saves an invalid checkpoint file before replacing it, and
   /// leaves no new meta.properties or lock file in a directory that already has partitions. It
-  /// opens logs that have a recorded loss.
+  /// opens logs that have a recorded loss, stores no settings when it opens a log, and treats the
+  /// data below a high watermark as durable. It expires no producer by itself, because it does not
+  /// know the broker's limit.
   bool maintenance = false;
   /// Shards for each data directory, 1..64. A shard handles the appends of its logs on one core,
-  /// with its own I/O queue, background threads and journal. Logs are assigned to shards in turn
-  /// when they are first opened. The number may differ each time the store is opened.
+  /// with its own I/O queue, background threads and journal, and runs one compaction at a time.
+  /// Logs are assigned to shards in turn when they are first opened. The number may differ each
+  /// time the store is opened.
   std::size_t shards_per_directory = 1;
   /// With kSharedJournal, each shard's memory for batches that are not yet in their segments,
   /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up. 0 is
@@ -89,7 +97,7 @@ struct StoreOptions {
   std::int64_t journal_memory_bytes = 0;
   /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
   bool must_exist = false;
-  /// For a member of a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless
+  /// For a broker in a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless
   /// that is empty; one without a directory.id gets one. No cluster id is generated. The offset
   /// checkpoints, which have no checksum, are written twice, and a replica saves a leader epoch
   /// before its first batch. `LogOptions::sole_writer` needs both.

@@ -1,5 +1,5 @@
-// Which of the settings that a program lists at every start take effect. No I/O. See
-// docs/reference/configuration.md#listed-settings.
+// Decides which of the settings that a program passes at startup take effect. The code calls them
+// "listed". No I/O. See docs/reference/configuration.md#settings-passed-at-startup.
 #pragma once
 
 #include <map>
