@@ -4,6 +4,9 @@
 // being a duplicate, then for its epoch, verification guard, sequence and transaction. A marker is
 // checked for its producer epoch, then its coordinator epoch. The checks modify only working
 // copies.
+//
+// Sequences wrap from 2^31-1 to 0. A batch without a producer id is not checked, whatever its epoch
+// and sequence.
 
 #include <utility>
 
