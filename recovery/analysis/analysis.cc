@@ -1,4 +1,7 @@
 // The order of the analysis, and its single scan.
+//
+// A segment that is read from its start must match its summary in the sidecar. If only the hash of
+// its batch headers differs, the whole segment counts as corrupt.
 #include "recovery/analysis/analysis.h"
 
 #include <algorithm>

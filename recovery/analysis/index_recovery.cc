@@ -20,7 +20,7 @@
 //   has a higher first offset   the rebuilt offset is removed from    replay began at a snapshot
 //     or LSO                    inside the log, and no record of the  with an open transaction,
 //                               transaction precedes the stored one   since compacted away
-//   lacks an entry, or has a    as above, with the batches below the  release 0.1.8 rebuilt the
+//   lacks an entry, or has a    as above, with the batches below the  the file has a rebuilt
 //     higher first offset       log start offset counted as removed;  transaction without its
 //     or LSO                    only for inspection                   deleted batches
 //   has a higher first offset   it is the first remaining batch of    a compacted log has rebuilt

@@ -7,6 +7,13 @@
 //
 // A start at the base of the first segment shows no deletion. A log also starts there if its
 // earlier segments are lost or in Kafka's tiered storage, and those can return.
+//
+// If Kafka has tiered a log, its entry in the checkpoint file is below its first segment. The log
+// is served from its first segment, but keeps that entry and the leader epochs from there on,
+// because Kafka deletes the remote segments of epochs that it cannot find. Copies and moves keep
+// both. Only retention, `delete_records`, a full truncation and turning tiering off raise the
+// entry. Local retention would too, so tiering cannot be turned on until the entry has reached the
+// first segment.
 #pragma once
 
 #include <optional>

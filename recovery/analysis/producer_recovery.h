@@ -18,6 +18,9 @@
 //   measures against the newest stored time, or the clock if that is earlier. A maintenance store
 //   expires nobody, but its clean close hides a crash from the next open, so it gives every
 //   producer of an unclean log the current time.
+//   An open that has given any producer the current time saves the sidecar, so that the next crash
+//   does not renew that producer again. A maintenance store does that at its close. A reload, a
+//   truncation and a move expire nobody, and keep the times that the log knew.
 //
 // An open, a reload and a copy rebuild the state here. A truncation and an upload use rewind.h. All
 // of them start from a saved state and replay the later batches, and two more rules keep them

@@ -4,7 +4,8 @@
 // producer snapshot at each roll. A run of such segments is skipped if a valid snapshot follows it.
 // A segment with aborted transactions is still scanned, because its transaction index has no
 // checksum and decides which records are visible. So is one whose last batches contradict its
-// indexes, the leader epoch file or the next segment's base offset.
+// indexes, the leader epoch file or the next segment's base offset. A reader that finds a fault
+// repeats the load as a full scan.
 // THREADS  any; calls block.
 #pragma once
 

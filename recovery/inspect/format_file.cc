@@ -9,7 +9,8 @@
 namespace oncelog {
 namespace {
 
-/// Releases 0.1.6 to 0.1.9 refuse a directory in which a state file has another version than 1.
+/// Not version 1, because a release that predates this file refuses the directory only if one of
+/// its state files has another version.
 constexpr StateFile kStoredFormat{
     .name = kFormatFile,
     .remedy = "delete it, unless a later release of oncelog has opened the directory",

@@ -6,6 +6,8 @@
 // does not update the checkpoints at once leaves the same marker. Creating the log again removes
 // it, or it would hide the new log's loss.
 //
+// A backup gives each partition that it lacks the recovery point 1, so that it is lost there too.
+//
 // THREADS  any thread; calls that take a `FileSystem` block.
 #pragma once
 

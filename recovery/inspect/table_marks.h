@@ -1,7 +1,7 @@
 // The files by which a partition directory shows whether a table has lost state.
 //
 //   oncelog-table-start-<offset>  a table uses the log, and has accepted this log start offset
-//   oncelog-recreated             release 0.1.9 created the directory in place of a missing one
+//   oncelog-recreated             the directory replaced a missing one; no longer written
 //
 // FORMAT  As in recorded_loss.h, the name of an empty file is the whole record.
 // THREADS  any thread; calls block.

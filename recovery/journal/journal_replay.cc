@@ -42,7 +42,7 @@ struct ReplayWindow {
 };
 
 /// A restart must not need much more memory than serving did, and a store with a large journal has
-/// large tails. Replay may take 1.5 windows and 12 MiB (docs/internals/journal.md#replay). The
+/// large tails. Replay may take 1.5 windows and 12 MiB (docs/internals/recovery.md#replay). The
 /// reader's buffers get 1.25 windows and 8 MiB, and the rest is for queues and comparisons.
 ReplayWindow replay_window(std::size_t logs, std::int64_t journal_bytes) {
   constexpr std::int64_t kBytesPerLog = 64 << 10;  // larger writes gain little

@@ -6,10 +6,16 @@
 // device has it: a failed sync may have left equal bytes only in the page cache. The files are
 // then synced, here or by the caller. The journal's bytes do not change, so replay can restart
 // after a crash at any step; the caller removes it once everything is durable. See
-// docs/internals/journal.md#failure-cases.
+// docs/internals/recovery.md#replay.
 //
 // Only the log's content decides whether an entry is written. A different valid batch is never
-// overwritten, whoever wrote it.
+// overwritten, whoever wrote it. So if Kafka has opened the directory first, the entries that
+// continue its logs are restored, and the others are set aside. Clean-shutdown markers and recovery
+// points play no part, because a file copy or a failed write can leave them outdated.
+//
+// A failed sync can drop a truncation, so recovery normally truncates a log's last segment to its
+// present size again. It omits that if the replay has extended and synced the segment, which sets
+// the size too.
 #pragma once
 
 #include <cstddef>

@@ -20,7 +20,7 @@ inline constexpr std::string_view kJournalGuard = "run_oncelog_recover_first";
 inline constexpr std::string_view kTransactionGuard = "run_oncelog_recover_first.transactions";
 inline constexpr std::string_view kJournalLossPrefix = "oncelog-lost-journal-";
 inline constexpr std::string_view kCatalogFile = "oncelog.catalog";
-/// The prefix of all names, and the name of the single file of releases up to 0.1.4.
+/// The prefix of all names, and the name of the single file of the old layout.
 inline constexpr std::string_view kReserveFile = "oncelog.reserve";
 /// Exists while a backup or `oncelog remote restore` fills a data directory.
 inline constexpr std::string_view kUnfinishedCopyFile = "oncelog.restore";
@@ -46,9 +46,9 @@ inline constexpr std::string_view kUnconfirmedFile = "oncelog.unconfirmed";
 inline constexpr std::string_view kLossFilePrefix = "oncelog-lost-";
 inline constexpr std::string_view kTableStartPrefix = "oncelog-table-start-";
 inline constexpr std::string_view kRecreatedFile = "oncelog-recreated";
-/// Up to release 0.1.1, marks the destination of a move until the source has lost its name.
+/// No longer written. Marks the destination of a move until the source has lost its name.
 inline constexpr std::string_view kMovedFile = "oncelog.moved";
-/// Up to release 0.1.1, marks a source whose move may have been committed. It holds the destination
+/// No longer written. Marks a source whose move may have been committed. It holds the destination
 /// data directory.
 inline constexpr std::string_view kMovingFile = "oncelog.moving";
 

@@ -3,6 +3,13 @@
 // While only root can replace the names so far, they are kept as text, so root's own directories
 // need no descriptor. From the first name that another user can replace, each directory and link is
 // held by a descriptor, so that the entry that was checked is also the one that is used.
+//
+// A path without links is opened with one `openat2`, where that call is available. Otherwise, and
+// for calls such as `rename`, the walk takes one system call for each of root's directories, and
+// two for each directory below another user's.
+//
+// Switching to the service's user with `setfsuid` would make the host program undumpable, and would
+// fail below a parent that only root can enter.
 #include "storage/io/path_guard.h"
 
 #include <sys/prctl.h>

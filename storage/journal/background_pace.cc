@@ -37,6 +37,18 @@
 //   cloud volume          0.7 ms   any                         256 KiB
 //   hard disk             8 ms     any                         about 2 MB
 //
+// The other background work follows the size of a piece:
+//
+//                           local flash, moderate load  cloud volume            local flash, bursts
+//   tails in flight         1                           up to 8                 up to 1 MiB
+//   segment syncs at once   1                           8                       8
+//   a write of zero-fill    128 KiB                     1 MiB                   1 MiB
+//   new memory for frames   ordinary pages              huge, for large frames  huge pages
+//
+// A device is *fast* if its commits show both a low latency and enough bandwidth. A light load may
+// not show the bandwidth, and a simulated disk is fast only if it was given a speed. In a burst,
+// each tail is written whole, and with eight or more busy logs it bypasses the I/O scheduler.
+//
 // The constants are choices that separate these kinds of devices and loads, not measured optima.
 // The PieceSize tests check the choice of size for simulated commits. To check a value on a device,
 // get its commit latency from `oncelog bench disk`, and run `oncelog bench append` with the load

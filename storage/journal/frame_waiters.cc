@@ -1,4 +1,4 @@
-// Completes the waiters of durable frames, or has them sync their segments fence by fence.
+// Completes the waiters of durable frames, or has them sync their segments, barrier by barrier.
 #include "storage/journal/frame_waiters.h"
 
 #include <string>
@@ -73,7 +73,7 @@ void FrameWaiters::fall_back() {
       syncing_.push_back(waiter);
     }
   }
-  // No fence is left to wait for them.
+  // No barrier is left to wait for them.
   syncing_.clear();
   loss_ = {};
   is_past_loss_ = false;

@@ -1,10 +1,14 @@
 // The on-disk format of oncelog.journal: header blocks, frames and entries.
 //
-// FORMAT  See docs/internals/journal.md#format. Two header blocks are followed by a ring of frames.
-// A frame is a whole number of blocks and has the journal's generation, a sequence number and a
-// checksum, so a stale frame from an earlier pass over the ring or an earlier file is never
-// accepted. An entry is self-contained: it gives the location of its batches and identifies the
-// batch before them.
+// FORMAT  See docs/internals/recovery.md#journal-format. Two header blocks are followed by a ring
+// of frames. A frame is a whole number of blocks and has the journal's generation, a sequence
+// number and a checksum, so a stale frame from an earlier pass over the ring or an earlier file is
+// never accepted. An entry is self-contained: it gives the location of its batches and identifies
+// the batch before them.
+//
+// A void entry cancels a log's earlier entries. Unlike a generation per log, it needs no state
+// outside the journal. One precedes each truncation (J4) and each swap of a compaction. A deleted
+// log needs one only when a log with the same name is created, moved in or restored.
 #pragma once
 
 #include <array>
@@ -41,9 +45,12 @@ struct JournalHeader {
   std::int64_t start_position = kJournalDataBegin;
   std::uint64_t start_sequence = 1;  ///< sequence number of the first live frame
   /// True if no live frame has a void entry, so that replay can skip the pass that collects them.
+  /// It is cleared durably before the first void entry is written.
   bool has_no_voids = false;
-  std::int64_t file_bytes_min = 0;  ///< the file had durably reached this size
-  std::uint64_t sequence_end = 0;   ///< the frames below it were durable; 0 if not recorded
+  /// The file had durably reached this size. It is raised before a frame uses new space, and
+  /// lowered in both headers before the file shrinks.
+  std::int64_t file_bytes_min = 0;
+  std::uint64_t sequence_end = 0;  ///< the frames below it were durable; 0 if not recorded
   friend bool operator==(const JournalHeader&, const JournalHeader&) = default;
 };
 
@@ -81,7 +88,7 @@ struct JournalEntry {
   std::int64_t position = 0;            ///< of the first batch in the segment's file
   std::int64_t previous_position = -1;  ///< of the preceding batch in that file; -1 if none
   std::uint32_t previous_crc = 0;       ///< CRC of that preceding batch
-  Offset recovery_point = 0;            ///< 0; only releases up to 0.1.2 use it
+  Offset recovery_point = 0;            ///< written as 0, and ignored
   std::span<const std::byte> batches;
 };
 

@@ -274,8 +274,8 @@ std::int64_t JournalReader::bytes_before_wrap() const {
 ///
 /// If the header records the invalid frame as durable, the loss is reported even if no later frame
 /// is found. Otherwise the journal then ends at that frame, and the search covers only the 16 MiB
-/// after the recorded frames. That limit does not hold for a header of a release up to 0.1.4, which
-/// records no frames, or if the other header, which may have been newer, is invalid.
+/// after the recorded frames. That limit does not hold if the header's `sequence_end` is 0, or if
+/// the other header, which may have been newer, is invalid.
 Result<bool> JournalReader::find_later_frame() {
   const bool is_missing = sequence_ < header_.sequence_end;
   if (is_resumed_ && !is_missing) return false;

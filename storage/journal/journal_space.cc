@@ -27,7 +27,9 @@
 // appended to that copy. One for a partition that still holds entries fails with `kIo`.
 //
 // A log that is being deleted counts as failed here, except that it is not reported. A cancellation
-// must not wait for that deletion, which may itself be waiting for the cancelling log to close.
+// must not wait for that deletion, which may itself be waiting for the cancelling log to close. The
+// log holds its entries until its directory's rename is durable, so that a crash leaves it complete
+// or deleted.
 //
 // The temporary causes are a pinned ring, a lack of descriptors or memory, and a full disk, which
 // is tried again once a second. After any other error, the shard has no journal until the store is

@@ -6,6 +6,9 @@
 // The journal's start advances as WrittenTails syncs the segments. If all entries have to go, as
 // when the ring is full or idle, many logs share one syncfs.
 //
+// Frames are written with `O_DIRECT` where the file system allows it. Where RWF_DSYNC is refused or
+// may be ignored (storage/io/device_calls.h), an `fdatasync` follows the write.
+//
 // INVARIANTS
 //   No header is written concurrently with a frame: a failed sync can drop the pages of both, and
 //   only one sync would report it.

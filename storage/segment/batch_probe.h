@@ -1,5 +1,8 @@
 // Searches for valid batches after an invalid one, which distinguishes a torn tail from a holed
 // tail or corruption. The rules are in docs/internals/recovery.md#verdicts.
+//
+// Recovery searches up to 64 MiB plus its window of unsynced bytes past the end that the invalid
+// batch claims. More data than that means corruption. Zero-fill does not count against the window.
 #pragma once
 
 #include <cstdint>

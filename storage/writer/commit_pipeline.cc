@@ -49,11 +49,16 @@
 // The disk is *busy* while the direct groups that await a sync add up to L or more. Only groups
 // smaller than L count towards that sum.
 //
+// A direct group also waits for its own log's running sync, because starting earlier would split
+// the callers into two halves with a flush each. A group that would gain little by growing is
+// written during that sync, and acknowledged after the next one. A log on another file system takes
+// no part in these waits, because its disk can stall by itself.
+//
 // A direct group saves the device its size minus R. A round is *bulk* if these savings, plus the
 // direct bytes that still await a sync, reach L - R. With R = 24 KiB, five groups of 64 KiB save
 // 200 KiB and are journaled. Six save 240 KiB, which exceeds 232 KiB, so all six are direct.
 //
-// INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/internals/journal.md#invariants).
+// INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/internals/recovery.md#journal-invariants).
 //   J2  A group is journaled only if everything before it in its log is journaled or synced.
 //   J9  A journaled batch is written to its segment only after its frame is durable.
 //   A direct group is written only after the log's tail, so a file never has a hole, and after the

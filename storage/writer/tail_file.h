@@ -1,5 +1,5 @@
 // A segment as its readers see it: the segment file, followed by the batches that are still only in
-// memory (docs/internals/journal.md#the-tail-in-memory).
+// memory (docs/internals/recovery.md#the-tail-in-memory).
 //
 // THREADS  the `File` functions and `stored_end` from any thread; the others from the shard's
 // driver. A reader holds the lock while it copies up to 16 KiB, and keeps no reference to the

@@ -1,5 +1,17 @@
 // A data directory: its lock and the offset checkpoint files that all of its logs share.
 //
+// With `defers_checkpoints`, those files can be outdated:
+//
+//   An outdated entry could        What prevents that
+//   make a deleted log look lost   An empty `-delete` directory is kept until the files omit it.
+//   give a new log old offsets     Creating a name that the files may list writes them first.
+//   bring deleted records back     The sidecar has the start offset. Neither it nor a segment is
+//                                  removed until Kafka's file has that offset too.
+//
+// Replicas, tiered logs, offline commands and a store without its guard wait for the files. So do a
+// `delete_records` on a full disk or of batches that are not durable yet, and the deletion of a log
+// whose name is too long for the suffix `-delete`.
+//
 // INVARIANTS  I8. Only the log advances its recovery point past a segment, once the segment's data,
 // indexes, transaction index and the snapshot at its end are durable.
 // THREADS  any thread; `write` blocks.

@@ -1,8 +1,9 @@
 // The format version of a data directory, by which a release refuses the directories of later ones.
 //
 // INVARIANTS  The version is durable before the directory gets a client's or a leader's batch, or a
-// file that release 0.1.9 would misread. A full disk postpones it, and so does an offline tool, so
-// the writer of a new layout that 0.1.9 does not refuse by its version must check `is_stored`.
+// file that a release without this version would misread. A full disk postpones it, and so does an
+// offline tool. So the writer of a new layout must check `is_stored`, unless such a release refuses
+// the layout by its own version.
 // FORMAT  docs/internals/file-formats.md#format-version
 // THREADS  any thread. All functions but `is_stored` block.
 #pragma once

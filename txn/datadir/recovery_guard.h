@@ -1,6 +1,19 @@
 // The empty directory that keeps Kafka from starting while oncelog writes to a data directory, and
 // after that was interrupted. See docs/internals/recovery.md#keeping-kafka-out.
 //
+// Every writable open creates it, also that of an offline command, and the sync that precedes the
+// journal's replay makes it durable. On a full disk it uses the reserve. If that fails too, the
+// store still opens, and creates the guard when it next writes the offset checkpoints.
+//
+// A clean close removes it (`DataDirSet::close`). If the open found a guard or a journal, an
+// earlier writer was interrupted, and the close also requires these:
+//
+//   - Every log of the data directory was recovered and closed cleanly. A corrupt log therefore
+//     keeps the guard until it is repaired or removed.
+//   - All data directories are online, and __transaction_state lists every open transaction of an
+//     interrupted epoch, so that Kafka can end it (txn/store/interrupted_parts.h). A cluster's
+//     directory is exempt, because the cluster's coordinators end its transactions.
+//
 // THREADS  any thread, one at a time. Calls block.
 #pragma once
 

@@ -2,7 +2,8 @@
 // data directory are treated as one journal.
 //
 // After the replay its entries are in the segments, but possibly only in the page cache. The store
-// serves while the segments are synced; after another crash the journal is replayed again.
+// serves while the segments are synced; after another crash the journal is replayed again. If
+// entries were set aside or a topic id is in doubt, everything is synced before the store opens.
 //
 // A log whose segment cannot be written or synced is offline until the store is reopened. The
 // journal is then reduced to the entries of such logs, which releases all others.

@@ -1,7 +1,7 @@
 // Divides the free space of a data directory among its reserve, its tails and its journals.
 //
 // The tails and the journals get fractions of what is free, so both shrink as records fill the disk
-// and take almost nothing by the time that it is full. See docs/internals/journal.md#small-disks.
+// and take almost nothing by the time that it is full. See docs/internals/recovery.md#small-disks.
 #pragma once
 
 #include <algorithm>

@@ -2,6 +2,9 @@
 //
 // Each log keeps a reference to the group until it is ready or has failed.
 //
+// A store that closes first syncs the journaled batches of all logs with one syncfs, and then
+// replaces the derived files of up to 1,024 logs at a time.
+//
 // THREADS  the shard's driver.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Places a record between two fences of the journal.
+// Places a record between two barriers of the journal.
 #include "txn/log/journal_order.h"
 
 #include <algorithm>

@@ -4,6 +4,9 @@
 // Each part holds references only to parts declared before it. It reaches a later part, or LogCore
 // itself, through a callback that the constructor passes to it.
 //
+// Whoever calls a LogCore must keep its store alive. Destroying one is always safe, because it
+// shares ownership of the store's `Io` and segment cache.
+//
 // THREADS  the shard's driver, except where marked.
 #pragma once
 

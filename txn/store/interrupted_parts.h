@@ -1,6 +1,9 @@
 // Finds the transactions that Kafka would never end. A `Producer` can write a batch before
 // __transaction_state lists its partition, and a crash can leave it so.
 //
+// The check starts from the interrupted epochs in __transaction_state. The logs alone would not do,
+// because the producer ids of `serve`'s clients look like those of a `Producer`.
+//
 // THREADS  any thread outside a callback. Calls block.
 #pragma once
 

@@ -6,6 +6,9 @@
 // 4. Commit: the source's catalog file records the destination as the log, the source as obsolete.
 // 5. Delete the obsolete copy: the source, or the destination if the move failed.
 //
+// The catalog commits a move because no rename spans disks. The source learns of it first, so
+// neither directory alone can serve an outdated copy.
+//
 // INVARIANTS  I13. While two directories have the log's name, the catalog lists one of them as
 // obsolete, and Kafka refuses to start.
 //

@@ -1,5 +1,5 @@
-// Reads the marker files with which releases up to 0.1.1 recorded a move in progress. They matter
-// only if such a release crashed during a move. All functions block.
+// Reads the marker files that recorded a move in progress before there was a catalog. They are no
+// longer written, and exist only if such a move crashed. All functions block.
 #pragma once
 
 #include <functional>

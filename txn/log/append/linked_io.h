@@ -1,6 +1,9 @@
 // The writes and syncs of a log that is linked to another file system. They run on threads of their
 // own, so that a stall of that disk blocks neither the shard nor the workers of its queue.
 //
+// For the same reason, such a log cannot queue further appends while half of its shard's
+// `queue_memory_bytes` is in use.
+//
 // THREADS  the shard's driver.
 #pragma once
 

@@ -22,8 +22,8 @@ Result<JournalBinding> journal_binding(FileSystem& files, const DataDir& data_di
 
 /// Call before truncating or recovering a log's files while the store is open. Makes sure that they
 /// hold all acknowledged data, even after a failed sync, and voids the log's entries, so that a
-/// replay cannot restore truncated data (J4 and J6 in docs/internals/journal.md#invariants). Calls
-/// `done` at once if the journal does not know the log.
+/// replay cannot restore truncated data (J4, J6). Calls `done` at once if the journal does not know
+/// the log. See docs/internals/recovery.md#journal-invariants.
 /// If the journal has lost acknowledged batches, records the loss and fails with kDamaged.
 /// REQUIRES: no segment writer uses the files.
 void release_journal_entries(FileSystem& files, const DataDir& data_dir, JournalWriter* journal,

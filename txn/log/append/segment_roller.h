@@ -4,6 +4,9 @@
 // several rolls may be pending. With a journal, the writer can *stage* the roll instead: the
 // segment becomes active at once, and its file is created after the previous one is synced.
 //
+// Appends do not wait for a staged roll. They do wait for an explicit roll, a roll past an offset
+// gap, and a roll that is decided while the previous one is unfinished.
+//
 // THREADS  the shard's driver.
 #pragma once
 

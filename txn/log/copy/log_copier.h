@@ -2,7 +2,7 @@
 //
 // Each pass makes the staging directory match one description of the source, and copies only what
 // the earlier passes lack. `finish` then writes the derived files and checks the result. The caller
-// creates the directory and gives it its final name.
+// creates the directory and gives it its final name. A pass copies the newest segment first.
 //
 // THREADS  one at a time; calls block.
 #pragma once

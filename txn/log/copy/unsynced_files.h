@@ -1,6 +1,9 @@
 // Files and directories whose syncs do nothing, because their writer syncs the whole file system
 // before it relies on any of them.
 //
+// `back_up_data_directory` does that after each GiB and at the end, and only then gives the copied
+// partitions their names. `Store::back_up` and the copy of one partition sync each file instead.
+//
 // THREADS  as the underlying file system.
 #pragma once
 

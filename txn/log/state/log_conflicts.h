@@ -1,5 +1,8 @@
 // The operations of an open log, and which of them may run at the same time. `LogGate` applies
-// this table, and docs/internals/architecture.md gives the reasons.
+// this table. docs/internals/architecture.md#the-gate has a copy, which a test compares with it.
+//
+// Deletions run one at a time, so that a reader in another process finds no gap between segments.
+// Such readers do not use the gate, and check the files themselves.
 #pragma once
 
 #include <array>
