@@ -193,7 +193,10 @@ void add_torture(Cli& cli) {
   Command command =
       cli.add("torture",
               "Run crash and fault-injection tests.\n"
-              "Each mode crashes a workload, recovers it and checks the engine's guarantees.",
+              "Each mode crashes a workload, recovers it and checks the engine's guarantees.\n"
+              "Except for run, each prints its seed, lists the guarantees that it did and did not\n"
+              "check (guarantees in JSON), and exits with 1 on a violation. Except in full, a\n"
+              "violation is one JSON line with its mode, seed, invariant and what.",
               "oncelog torture sim --seconds 60");
 
   const auto options = std::make_shared<TortureArguments>();

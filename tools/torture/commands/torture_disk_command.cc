@@ -157,7 +157,10 @@ void add_torture_disk(Command& torture) {
           "Records the block writes of a workload, then mounts, recovers and checks crash states.\n"
           "Without root, /dev/fuse, loop devices or mkfs, it is skipped with a message and exit\n"
           "code 0. A violation is printed as one JSON line. Exits with 1 on a violation or an\n"
-          "unmountable state, which is expected with --lie.",
+          "unmountable state, which is expected with --lie.\n"
+          "A state has a prefix of the recording, with its unflushed writes lost, kept or torn.\n"
+          "One that cannot be mounted when torn at 512 bytes is retried at 4 KiB, and counts\n"
+          "as unmountable_if_torn_at_512.",
           "oncelog torture disk --fs ext4,xfs,btrfs --seconds 60")
       .text("--fs", options->file_systems,
             "comma-separated subset of ext4,xfs,btrfs (default: all)")

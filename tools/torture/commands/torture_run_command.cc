@@ -146,6 +146,47 @@ int run_users_program(const TortureRunArguments& arguments) {
   return report.outcome() == crash_test::Outcome::kPassed ? kExitFine : kExitTrouble;
 }
 
+constexpr const char* kTortureRunDescription =
+    "Crash-test your own program.\n"
+    "The workload starts in an empty directory and prints a line for everything that it\n"
+    "considers acknowledged. The check runs in that directory after each crash, reads the\n"
+    "lines printed before the crash, and exits with 0 if all is well.\n"
+    "\n"
+    "Exits with 1 at the first failed check, names the missing sync, and keeps the state.\n"
+    "The search for that sync gets the time limit again, and at least 60 s. A check that gives\n"
+    "different results for one state is reported as not repeatable, without a cause.\n"
+    "Exits with 2 if the workload failed, changed no file or exceeded --recording-mib, if a\n"
+    "check failed on a full disk, or if a report could not be written.\n"
+    "\n"
+    "A run that left something untested says INCOMPLETE in its first line. These kinds of\n"
+    "gap exit with 2:\n"
+    "  check             the check accepts both lost and corrupt data, or was not tested\n"
+    "  no_lines          the workload printed nothing\n"
+    "  late_lines        it printed its lines in blocks\n"
+    "  data_elsewhere    it synced more data outside its directory than it wrote inside\n"
+    "  ended_early       an interrupt or an error ended the run; exits with 1 after a failure\n"
+    "These exit with 0, unless --strict is given, or no call site or no fault was tested:\n"
+    "  call_sites, pairs, faults, slow_syncs   a limit ended the run before all were tested\n"
+    "  workload_stopped                        the default of --workload-seconds stopped it\n"
+    "  unsynced_file_elsewhere                 as data_elsewhere, for files without a sync\n"
+    "A real --fs and --crash kill detect only check, no_lines, ended_early and\n"
+    "workload_stopped.\n"
+    "\n"
+    "In an id, * stands for a number, hash or random name, and (any) for sibling directories\n"
+    "that get the same calls. A + joins losses that fail only together. An id can end with\n"
+    "'after a fault', 'after a restart' or 'before the first line'; a baseline's entry without\n"
+    "that ending accepts it too. The entry 'premature print' accepts every early line. An\n"
+    "entry with a directory's name instead of (any) accepts the cause only there.\n"
+    "\n"
+    "The recorder cannot record 32-bit programs, device files, RENAME_EXCHANGE, user.*\n"
+    "attributes or a fallocate that moves data, and makes FICLONE fail. Without root, it cannot\n"
+    "record a process that is not dumpable, or changes of names and modes below a directory\n"
+    "that its owner cannot search. Crash states lose sockets and modification times.\n"
+    "\n"
+    "With --json, failures lists each failure with its id, in_baseline and repeatable. failure\n"
+    "is the first that is not in the baseline, and violations counts those. If incomplete is\n"
+    "true, untested lists each gap with its kind, and whether it was accepted.";
+
 }  // namespace
 
 void add_torture_run(Command& torture) {
@@ -153,15 +194,7 @@ void add_torture_run(Command& torture) {
   const auto arguments = std::make_shared<TortureRunArguments>();
   auto& program = arguments->program;
   torture
-      .add("run",
-           "Crash-test your own program.\n"
-           "The workload starts in an empty directory and prints a line for everything that it\n"
-           "considers acknowledged. The check runs in that directory after each crash, reads the\n"
-           "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
-           "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
-           "a check failed on a full disk, or if nothing was tested: the check accepts both lost\n"
-           "and corrupt data, or the workload's lines were missing or late. A run that left\n"
-           "something untested says INCOMPLETE in its first line.",
+      .add("run", kTortureRunDescription,
            "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
       .text("--workload", program.workload, "shell command that writes")
       .text("--check", program.check, "shell command that recovers and verifies")
@@ -169,17 +202,23 @@ void add_torture_run(Command& torture) {
           "--setup", program.setup,
           "shell command that prepares the directory; it is not crashed, and its files are durable")
       .text("--recover", program.recover, "shell command that recovers; it is crashed too")
-      .text("--faults", arguments->faults, "also fail one sync or fill the disk: sync,space")
+      .text("--faults", arguments->faults,
+            "also fail one sync or fill the disk: sync,space. Syncs include msync, syncfs and "
+            "O_DSYNC writes. A full disk fails new names and unreserved space, but no store to a "
+            "mapping")
       .flag("--keep-going", program.keeps_going,
             "continue after a failure, and list each distinct cause once")
       .text("--baseline", arguments->baseline,
-            "keep going, and accept the causes whose ids are in this file")
+            "keep going, and accept the causes whose ids are in this file, one per line; # starts "
+            "a comment. The report lists the entries that it did not find")
       .flag("--strict", program.is_strict, "exit with 2 if the run is incomplete in any way")
       .texts("--accept-gap", program.accepted_gaps,
              "a kind of incomplete run that passes, and is still reported; repeatable: " +
                  acceptable_gaps_text())
       .number("--jobs", program.jobs,
-              "checks to run at once, each with its own directory and $ONCELOG_JOB", 1, 256)
+              "checks to run at once, each with its own directory and $ONCELOG_JOB, from 0; "
+              "recordings and the search for a cause are not parallel",
+              1, 256)
       .choice("--crash", arguments->crash, {"auto", "power", "kill"},
               "kind of crash; auto is power loss, and simulates an unavailable --fs")
       .choice("--fs", arguments->file_system, {"posix", "journaled", "ext4", "xfs", "btrfs"},
@@ -192,14 +231,17 @@ void add_torture_run(Command& torture) {
       .number("--states", arguments->states, "stop after this many crash states", 1)
       .seconds("--workload-seconds", program.workload_ms,
                "crash a workload this long after its first line (default: 2, and the run is "
-               "incomplete if that stops it)",
+               "incomplete if that stops it); it has that time plus 30 s to print the line",
                1, kDayMs)
       .seconds("--check-seconds", program.check_ms, "fail a check that runs this long", 1, kDayMs)
-      .number("--seed", arguments->seed, "seed of the crash points (default: random)", 0)
+      .number("--seed", arguments->seed,
+              "seed of the crash points (default: random); a real program's timing still varies", 0)
       .text("--keep", program.keep,
             "run the commands under this directory, and keep a failing state there (default: the "
             "temporary directory)")
-      .text("--replay", program.replay, "run the check on a copy of this kept state")
+      .text("--replay", program.replay,
+            "run the check on a copy of this kept state: a directory with the files (state), the "
+            "printed lines (acknowledged) and the recording (operations)")
       .text("--html", arguments->html, "write a report to this file")
       .flag("--json", arguments->json, "print the summary as a JSON object")
       .action([arguments] { return run_users_program(*arguments); });

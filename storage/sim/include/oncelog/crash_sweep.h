@@ -30,7 +30,8 @@ using SimProgram = std::function<Status(const std::shared_ptr<SimIo>& io)>;
 /// Runs `workload` once per crash point, from before its first I/O operation to after its last. It
 /// must be deterministic, reset its record of acknowledgements when it starts, and return once its
 /// calls fail. `check` then runs after a kill and after each kind of PowerCut, on separate clones.
-/// Returns the number of crash states.
+/// The time grows with the square of the workload's length, so prefer many seeds to a long
+/// workload. Returns the number of crash states.
 /// Errors:
 /// - The first one of `check`, with the crash point, the kind of crash and the seed.
 /// - That of `workload`, if it fails without a crash.

@@ -4,6 +4,15 @@
 // operation, at which a test can clone the disk, crash it or inject an error. A run depends on its
 // seed and not on real time, threads or addresses.
 //
+// To simulate several machines, give each its own SimDisk, SimIo and store, and share one clock
+// through `SimOptions::clock`. Poll the stores in turn, and carry their messages in your test. To
+// restart a machine, call `power_cut` on its disk, destroy its store, and open another store with a
+// new SimIo.
+//
+// `SimIo::fail_at` fails one operation, `SimDisk::set_capacity` limits the space, and
+// `SimDisk::damage` corrupts a block. A FaultPlan (fault_io.h) fails, delays or misdirects
+// operations by rule, also on a real disk.
+//
 // THREADS  one thread.
 //
 // STABILITY  stable

@@ -1,4 +1,6 @@
 // Imitates a slow disk, on which a reply that is sent before a sync also arrives before its end.
+//
+// If several threads or processes write or print, every other recording holds its syncs.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,8 @@
 // Builds a trace by observing the real directory after each call.
 //
 // It compares the real files with a simulated copy, so it also finds the stores to shared mappings,
-// and the effect of a call whose thread was killed.
+// and the effect of a call whose thread was killed. Much data in writable mappings therefore makes
+// each sync slow.
 #pragma once
 
 #include <sys/stat.h>

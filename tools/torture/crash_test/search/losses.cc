@@ -57,6 +57,7 @@ std::vector<Loss> possible_losses(const Trace& trace, std::size_t index, std::ui
   if (const std::optional<std::int64_t> boundary = tear_boundary(change, percent)) {
     losses.push_back({index, LossKind::kTail, *boundary});
     // Zeros in a part of a new page need two faults: a torn page, and a size that overtook it.
+    // That state is left out. RocksDB's manifest, for one, does not survive it.
     if (change.grows_file && *boundary % sim::kPageBytes != 0) return losses;
     if (change.grows_file) losses.push_back({index, LossKind::kDataOfTail, *boundary});
     losses.push_back({index, LossKind::kDataOfHead, *boundary});

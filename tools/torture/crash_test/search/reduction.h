@@ -1,4 +1,6 @@
 // Reduces a failing crash state to the fewest losses and the earliest crash.
+//
+// The search is not exhaustive, so a still earlier crash may fail too.
 #pragma once
 
 #include <functional>

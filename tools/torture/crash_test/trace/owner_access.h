@@ -2,7 +2,7 @@
 //
 // A workload may create a file with mode 0, as dpkg does, or lock a directory. The tester's user
 // owns them, so it adds the permissions that it needs, and then restores the modes. For root,
-// nothing is changed.
+// nothing is changed. A concurrent `stat` in the workload can see the added permission.
 #pragma once
 
 #include <sys/stat.h>
