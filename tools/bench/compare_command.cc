@@ -480,6 +480,7 @@ constexpr const char* kCompareDescription =
     "The event-store workload has a stream per user on oncelog and RocksDB. It times new\n"
     "streams, conditional and atomic appends, reads of the last events and trims, and\n"
     "verifies the results. Lower --logs, --ms or --rounds to shorten it.\n"
+    "Each stream needs a descriptor, so `ulimit -Hn` must exceed --logs by 256.\n"
     "The restart workload times the start of oncelog and RocksDB after a power loss. It\n"
     "mounts its own simulated cloud volume instead of using --dir, and requires root.";
 

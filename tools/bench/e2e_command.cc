@@ -189,7 +189,11 @@ void add_bench_e2e(Command& bench) {
       "Records are sent at a fixed rate, and a delayed record counts from its scheduled\n"
       "time, which avoids coordinated omission. Several targets run interleaved. On a\n"
       "broker, topics named oncelog-bench-* are created and deleted, unless you name a --topic.\n"
-      "Measuring a broker needs librdkafka.",
+      "Measuring a broker needs librdkafka.\n"
+      "That client has acks=all, linger.ms=0 and fetch.min.bytes=1, and verifies CRCs only with\n"
+      "-X check.crcs=true. The library's producer sends all due records together.\n"
+      "New topics have the broker's default replication factor. With --topic, no setting is\n"
+      "changed, and the transactional id is random.",
       "oncelog bench e2e --library --serve --sweep 1000,10000,100000 --html e2e.html");
   bench::add_endpoint_options(command, arguments->endpoints);
   command.number("--rate", arguments->rate, "records per second (default 1000)", 1, 10'000'000);

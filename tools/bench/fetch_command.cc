@@ -239,11 +239,14 @@ int run_fetch(FetchArguments& arguments) {
 
 void add_bench_fetch(Command& bench) {
   const auto arguments = std::make_shared<FetchArguments>();
-  Command command = bench.add("fetch",
-                              "Measure fetch throughput and latency.\n"
-                              "Reads a generated log, or an existing log given with --log.\n"
-                              "An existing log is opened for writing, so recovery may modify it.",
-                              "oncelog bench fetch --order random --page-bytes 4096 --threads 2");
+  Command command = bench.add(
+      "fetch",
+      "Measure fetch throughput and latency.\n"
+      "Reads a generated log, or an existing log given with --log.\n"
+      "An existing log is opened for writing, so recovery may modify it.\n"
+      "--cold warns if under half of the fetched bytes came from the disk. --file-ranges\n"
+      "sends to /dev/null, and checks the CRCs of the ranges that come from the disk.",
+      "oncelog bench fetch --order random --page-bytes 4096 --threads 2");
   command.text("--log", arguments->log, "partition directory to read (default: generate a log)")
       .number("--log-mib", arguments->log_mib, "size of the generated log", 1, 1 << 20)
       .number("--records", arguments->shape.records, "records per generated batch", 1, 100'000)

@@ -168,14 +168,15 @@ void add_bench_recover(Command& bench) {
       .text("--existing", arguments->existing,
             "recover this stopped data directory instead, which changes it")
       .number("--logs", arguments->logs, "number of logs", 1, 1'000'000)
-      .number("--saved-mib", arguments->saved_mib, "data per log before its last checkpoint", 0)
-      .number("--tail-kib", arguments->tail_kib, "data per log after its last checkpoint", 0)
+      .number("--saved-mib", arguments->saved_mib,
+              "data per log before the last save of its sidecar", 0)
+      .number("--tail-kib", arguments->tail_kib, "data per log after that save", 0)
       .number("--batch-bytes", arguments->batch_bytes, "size of a batch", 100, 1 << 20)
       .number("--segment-mib", arguments->segment_mib, "size of a segment", 1, 2047)
       .number("--rounds", arguments->rounds, "number of recoveries to measure", 1)
       .flag("--cold", arguments->cold, "evict the logs from the page cache before each round")
       .flag("--no-sidecar", arguments->no_sidecar,
-            "delete the logs' sidecars (checkpoints) before each round, also with --existing")
+            "delete the logs' sidecars before each round, also with --existing")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -99,7 +99,12 @@ void add_bench_report(Command& bench) {
            "the same label and different rates are plotted as a sweep.\n"
            "Limits apply to the median of the rounds at every rate. A factor such as 1.3x is\n"
            "relative to the first file, which is then not checked. Exits with 1 if a limit is\n"
-           "not met, and warns if the rounds differ too much for it, or the workloads differ.",
+           "not met, and warns if the rounds differ too much for it, or the workloads differ.\n"
+           "The figures are p50, p90, p99, p99.9, p99.99 and max, in us, ms or s. max comes from\n"
+           "all samples, as does a percentile for which a round has too few. An overloaded run\n"
+           "fails every limit on latency. No limit applies to the bare device of --with-device.\n"
+           "Exits with 2 if a limit cannot be checked: there are too few samples, a sweep ended\n"
+           "with an error, or the first file is overloaded or has other rates or targets.",
            "oncelog bench report before.json after.json --max-latency p50=1.3x --html runs.html")
       .paths("FILE", arguments->files, "saved runs")
       .texts("--label", arguments->labels, "a name for each file in order (default: file names)")

@@ -58,7 +58,10 @@ void add_bench_slow_disk(Command& bench) {
       "The disk is a loop device in memory. Its path is in TMPDIR and in ONCELOG_BENCH_DIR,\n"
       "the default of --dir. It is discarded when the command and its children have exited.\n"
       "The preset slow-flush has 2 ms flushes and no other limit; the others have no volatile\n"
-      "write cache. Requires root, FUSE, loop devices and the file system's mkfs.",
+      "write cache. Requires root, FUSE, loop devices and the file system's mkfs.\n"
+      "A disk without a write cache also requires a writable /sys, and xfs needs 300 MiB.\n"
+      "Reads and writes share the limits. Flushes run one at a time, and block writes. The\n"
+      "hard disk does not reorder requests, so a deep queue is slower than on a real drive.",
       "oncelog bench slow-disk --preset cloud -- oncelog bench append --rate 5000");
   add_disk_options(command, arguments->disk,
                    {bench::kSlowFlushPreset, bench::kCloudPreset, bench::kHardDiskPreset});
