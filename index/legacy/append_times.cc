@@ -1,4 +1,4 @@
-// A checksum, and then one time for each producer of the checkpoint, in the same order.
+// A checksum, and then one time for each producer of the sidecar, in the same order.
 #include "index/legacy/append_times.h"
 
 #include "storage/base/endian.h"

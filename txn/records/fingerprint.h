@@ -1,7 +1,8 @@
 // Identifies the data below a consumer's position. It is committed with the offset, which alone
 // does not show that a log was recreated, or lost records and has grown again.
 //
-// FORMAT  see docs/internals/file-formats.md#committed-offset.
+// FORMAT  Big-endian: the base offset (8), last offset (8) and CRC (4) of the last batch below the
+// position, and the topic id as a string with an int16 length. Unknown offsets are -1.
 #pragma once
 
 #include <cstdint>

@@ -3,8 +3,14 @@
 // FORMAT  Kafka's OffsetCommitKey and OffsetCommitValue, encoded as in storage/format/message.h:
 //   key    int16 version (0 or 1) | group | topic | int32 partition
 //   value  int16 version | int64 offset | int32 leader epoch (from v3) | metadata
-//          | int64 commit time | int64 expiry time (v1 only) | tagged fields (v4; 0 is the topic
-//          id, and 16000 oncelog's fingerprint)
+//          | int64 commit time | int64 expiry time (v1 only) | tagged fields (v4)
+// Tag 0 is the topic id. The library's consumer writes version 4, with tags that Kafka ignores:
+//   16000  the fingerprint (txn/records/fingerprint.h)
+//   16001  int8, the `OffsetKind`: 1 for a provisional initial offset, and 2 for an initial offset.
+//          Without it, the offset is a commit.
+//   16002  int32: the topic's partition count when the group began, or when a subscription last
+//          stored the initial offsets of added partitions. A commit repeats the key's last value.
+//          Without it, the count is unknown.
 // A tombstone deletes the offset. A key of version 2 holds only the group, and identifies a group
 // metadata record (txn/records/group_records.h).
 #pragma once

@@ -1,7 +1,13 @@
 // The records of __transaction_state. The key is a transactional id, and the value is its state.
 //
 // FORMAT  Values of version 0 are plain. Those of version 1 are flexible, with four tagged fields
-// of Kafka's and three of oncelog's (docs/internals/file-formats.md). A tombstone deletes the id.
+// of Kafka's and these three of oncelog's. A tombstone deletes the id.
+//   16000  one byte, only for the library's `Producer`: 1 if it defers syncs, and otherwise 0
+//   16001  the interrupted transactions, each as a producer id (8) and an epoch (2)
+//   16002  the token of the last prepared transaction, and of the last one that committed, in the
+//          same form; -1 for none
+// A transaction is prepared if its record is Ongoing, with the id and epoch of the first token. The
+// identity of a producer that has taken it over is in Kafka's tags 1 and 3.
 #pragma once
 
 #include <cstddef>

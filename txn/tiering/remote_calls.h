@@ -29,7 +29,8 @@ class RemoteCall {
   /// Does the same on the store's threads, on one of which `done` runs. Other logs get a turn
   /// after each step.
   void start(const Done& done) const;
-  /// As `start`, but neither `done` nor the next upload waits for deletions.
+  /// As `start`, but neither `done` nor the next upload waits for deletions, which run in batches
+  /// on threads of their own.
   void start_periodic(const Done& done) const;
 
  private:

@@ -1,5 +1,5 @@
 // Rule A: in a cluster, only an operator replaces a leader's committed records that differ from the
-// bucket's. See docs/internals/tiered-storage.md#the-two-rules.
+// bucket's. See docs/guides/tiered-storage.md#the-two-rules.
 //
 // A replica cannot know which of two histories is wanted. Its own may come from a snapshot that
 // started during an outage, and the bucket's from a clone, or from before a leader gave it up. Both
@@ -10,6 +10,17 @@
 // a crash can lower it. So a differing record counts unless it is both above the high watermark and
 // of an earlier leader epoch than the bucket's. That is the tail of a replaced leader, which
 // replication would truncate too.
+//
+// For example, replicas A and B return from snapshots that end at offset 100. The manifest ends at
+// 150, and was written in leader epoch 5. Each remembers the first manifest that it reads, and
+// awaits the bucket, because it ends below that one. If A is elected in epoch 4, it resigns, and
+// the elections repeat. From epoch 5 on, its broker calls `restart_from_remote`, and it leads from
+// 150. B's records are a prefix of the bucket's, so it sets nothing aside.
+//
+// If A and B start during an outage instead, they can append at offset 100, even in epoch 5. Then
+// neither lengths nor epochs need show the fork. So until a replica first agrees with the bucket,
+// it also compares the last common offset of each leader epoch that both have, above its copy's
+// end. Replication takes the logs to be equal up to there.
 #include "txn/tiering/replica_history.h"
 
 #include <algorithm>

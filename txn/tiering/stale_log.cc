@@ -37,7 +37,8 @@
 //
 // `restart` is the caller's explicit choice of the bucket, in any state. It fails for
 // kManifestIsShort and kManifestIsOld. A follower that is not forked (replica_history.h) discards
-// its expired and uncommitted records. All other records that the bucket lacks are set aside.
+// its expired and uncommitted records. All other records that the bucket lacks are set aside. An
+// unclean election can undo a deletion of records that had not reached the bucket.
 #include "txn/tiering/stale_log.h"
 
 #include <algorithm>

@@ -92,7 +92,8 @@ Result<UploadedProducers> read_uploaded_producers(const LogCore& log, const Buck
 }
 
 /// A snapshot has only the last batch of each producer, but a client may retry five. So this also
-/// reads the last 8 MiB of uploaded batches, from at most eight segments.
+/// reads the last 8 MiB of uploaded batches, from at most eight segments. A retry of any other
+/// batch is rejected as out of order.
 Status add_earlier_batches(const LogCore& log, const Bucket& bucket, const RemoteManifest& manifest,
                            ProducerList& producers) {
   const std::span segments(manifest.segments);

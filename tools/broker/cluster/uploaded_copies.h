@@ -1,5 +1,5 @@
-// Rule B for the directories that a member gives up: their segments are deleted only after the
-// bucket has listed the objects. See docs/internals/tiered-storage.md#the-two-rules.
+// Rule B for the directories that a broker gives up: their segments are deleted only after the
+// bucket has listed the objects. See docs/guides/tiered-storage.md#the-two-rules.
 //
 // A replica that is reassigned or copied again is replaced by one that can start at the bucket's
 // end. If the bucket has lost an object, the old directory has the last copy of those records.

@@ -97,8 +97,9 @@ void RemoteTakeover::lead(std::function<void(Status)> done) {
 }
 
 /// Rule A: only an operator replaces a leader's committed records that differ from the bucket's.
-/// See docs/internals/tiered-storage.md#the-two-rules. After `oncelog remote adopt`, the log awaits
-/// the bucket although it differs.
+/// See docs/guides/tiered-storage.md#the-two-rules. The replica may have appended since its last
+/// comparison, so this compares again, also after an unclean election. After
+/// `oncelog remote adopt`, the log awaits the bucket although it differs.
 void RemoteTakeover::compare() {
   if (stop_.stop_requested()) return finish(make_error(ErrorCode::kBusy, "the role has ended"));
   const auto compared = [this](const Status& synced) {
@@ -158,7 +159,7 @@ void RemoteTakeover::on_step_failed(const Error& error) {
   may_leave_bucket() ? leave_bucket() : retry_later(error, [this] { compare(); });
 }
 
-/// The wait for the heartbeat, a bar and a failing disk are not failures of the bucket.
+/// The wait for the heartbeat, a fenced node and a failing disk are not failures of the bucket.
 void RemoteTakeover::note_failure(const Error& error, std::int64_t since_ms) {
   const bool is_remote =
       error.code == ErrorCode::kRemoteUnavailable || error.code == ErrorCode::kRemoteCorrupt;

@@ -1,6 +1,17 @@
 // Starts a leader epoch on a tiered log that may lack uploaded records. It reads the manifest while
 // the survey runs. If the replica remains the leader, the log continues the bucket's history,
 // unless its committed records differ from that.
+//
+// All replicas in the ISR must have the leader's records, also if those are *forked* from the
+// bucket's (txn/tiering/replica_history.cc). So a leader reports that in tagged field 10003 of
+// Fetch: the end of its copy of the manifest if it is forked, or -1 once it has agreed with the
+// manifest and claimed it. If only one of leader and follower is forked, the follower leaves the
+// ISR, sets its records aside, and fetches them again. It does not restart from the bucket, because
+// it could then append a forked leader's records to the bucket's. Without the field, only a
+// follower with `oncelog.unconfirmed` fetches again.
+//
+// For the same reason, only a leader that has agreed with the bucket returns
+// OFFSET_MOVED_TO_TIERED_STORAGE, on which a follower calls `Log::restart_from_remote`.
 #pragma once
 
 #include <cstdint>

@@ -36,7 +36,8 @@ void add_remote_list(Command& parent) {
       parent.add("list",
                  "List the logs in a bucket.\n"
                  "Prints each partition with its topic id, offsets, size and last\n"
-                 "upload. Exits with 1 if a manifest is missing or invalid. Read-only.",
+                 "upload. Exits with 1 if a manifest is missing or invalid. Read-only,\n"
+                 "so on S3 it needs only s3:ListBucket and s3:GetObject.",
                  "oncelog remote list --url s3://history/prod --topic orders");
   command.texts("--topic", arguments->topics, "only this topic; repeatable")
       .flag("--keys", arguments->keys, "print the key of each segment's .log object")
@@ -50,7 +51,8 @@ void add_remote_verify(Command& parent) {
       parent.add("verify",
                  "Check a bucket for missing or corrupt objects.\n"
                  "Downloads every object that a manifest lists, and checks its hashes. Errors are\n"
-                 "printed to stderr, with exit code 1. Read-only, so brokers may be running.",
+                 "printed to stderr, with exit code 1. Read-only, so brokers may be running,\n"
+                 "and on S3 it needs only s3:ListBucket and s3:GetObject.",
                  "oncelog remote verify --url s3://history/prod");
   command.texts("--topic", arguments->topics, "only this topic; repeatable")
       .flag("--json", arguments->json, "print a JSON object");
@@ -64,7 +66,8 @@ void add_remote_restore(Command& parent) {
       "Rebuild a lost single node from its bucket.\n"
       "Creates every tiered topic with its id and settings; the records stay in the\n"
       "bucket. Anything that was not uploaded is lost, as are group offsets and ACLs.\n"
-      "The old node must be stopped for good, because this takes over its bucket.\n"
+      "If a .snapshot object is corrupt, the producers are rebuilt from the batches.\n"
+      "The old node must be stopped for good, because this fences it from the bucket.\n"
       "It first watches the heartbeat for up to 32 s, and refuses if a broker renews it.\n"
       "After an interruption, run the command again.",
       "oncelog remote restore /var/lib/oncelog/data --url s3://history/prod");
@@ -102,9 +105,10 @@ void add_remote_unbar(Command& parent) {
   const auto arguments = std::make_shared<remote::UnbarArguments>();
   Command command =
       parent.add("unbar",
-                 "Let a barred node change its bucket again.\n"
-                 "A node is barred once it finds another running node in its bucket. Stop it, and\n"
-                 "either give it its own copy of the bucket or stop the other node for good.\n"
+                 "Let a fenced node change its bucket again.\n"
+                 "A node is fenced, and logs remote_barred, once it finds another running node in\n"
+                 "its bucket. Stop it, and either give it its own copy of the bucket or stop the\n"
+                 "other node for good.\n"
                  "After its next start it applies its pending deletions and its retention.\n"
                  "Without --yes, this prints the deleted partitions and exits with 2.",
                  "oncelog remote unbar /var/lib/oncelog/data --yes");
@@ -123,7 +127,9 @@ void add_remote_adopt(Command& parent) {
       "Serve the bucket's history where replicas contradict it.\n"
       "Stop all brokers of the partition, and run this on each replica. At their next\n"
       "start, they set their own records aside in a -stray directory, and continue at\n"
-      "the bucket's end. It refuses a missing, invalid or older manifest.\n"
+      "the bucket's end. It changes nothing if the manifest is missing, invalid or older\n"
+      "than the replica's copy, if no replica contradicts it, or if a restore has fenced\n"
+      "the node.\n"
       "Without --yes, it prints the offsets and exits with 2.\n"
       "After an interruption, run the command again.",
       "oncelog remote adopt /var/lib/oncelog/data/orders-0 --url s3://history/prod --yes");

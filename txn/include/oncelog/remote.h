@@ -29,13 +29,14 @@ struct RemoteOptions {
   std::uint32_t copier_threads = 10;     ///< logs that upload concurrently, 1..256
   std::uint32_t reader_threads = 10;     ///< concurrent downloads, 1..256
   /// With `StoreOptions::background`, the interval at which `Log::sync_remote` runs on the logs
-  /// that need it; 0 disables it.
+  /// that need it; 0 disables it. Otherwise closing also uploads the segments that are due.
   std::int64_t interval_ms = 30000;
   /// New uploads are divided into blocks of about this size, 1..2^26. A block is the unit that is
   /// verified and cached.
   std::int64_t block_bytes = 1 << 20;
   /// Limits how long records exist only on the disk: `Log::sync_remote` rolls a leader's active
-  /// segment if its last upload is this old, or the bucket has no segment. -1: no limit.
+  /// segment if its last upload is this old, or the bucket has no segment. An open transaction
+  /// still delays the upload. -1: no limit.
   std::int64_t upload_wait_ms_max = 3'600'000;
 };
 
@@ -93,6 +94,10 @@ struct RemoteState {
   /// that it can continue the bucket's history. With Visibility::kEmbedder they succeed, so that it
   /// can follow; make it the leader only with `Log::restart_from_remote`. A replica whose committed
   /// records differ from the bucket's does not wait; see oncelog/bucket_history.h.
+  ///
+  /// If a program assigns leader epochs to a log without replicas, and its backup lacks the epoch
+  /// of the last upload, the log waits for `Log::assign_leader_epoch` with that or a later epoch.
+  /// An uncompared log without replicas also waits once another log of its store proves outdated.
   bool awaits_bucket = false;
   /// The serial number of a manifest on which the log waits, or 0; see `TieringConsent`. A leader
   /// that has turned tiered storage off waits for the consent to empty it. A replica that has

@@ -1,6 +1,6 @@
 // The `.blocks` object of an uploaded segment: where its blocks are, and its aborted transactions.
 //
-// FORMAT  docs/internals/tiered-storage.md
+// FORMAT  docs/internals/file-formats.md#the-bucket
 #pragma once
 
 #include <cstddef>
@@ -27,6 +27,7 @@ struct RemoteBlock {
 struct BlockTable {
   std::vector<RemoteBlock> blocks;  ///< at least one
   /// Every aborted transaction that overlaps the segment, wherever its marker is, by first offset.
+  /// So a read_committed fetch needs no later segment, and a restore can write the missing markers.
   std::vector<AbortedRange> aborted;
 
   /// The index of the last block that begins at or below `offset`, or else 0.

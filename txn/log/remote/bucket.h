@@ -2,7 +2,8 @@
 // missing object is read a second time.
 //
 // All errors are kRemoteUnavailable or kRemoteCorrupt, except kBusy for a stopped request and
-// for `ownership_wait_error`. A missing object is kRemoteCorrupt with ENOENT.
+// for `ownership_wait_error`. A missing object is kRemoteCorrupt with ENOENT. So a fault of the
+// bucket never triggers a repair or an offset reset.
 // THREADS  any thread; calls block.
 #pragma once
 

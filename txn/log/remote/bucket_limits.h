@@ -1,5 +1,5 @@
 // The bucket's retention.ms and retention.bytes, where they overrule those of a log.
-// See docs/internals/tiered-storage.md#stale-logs. No I/O.
+// A log that returns from a backup can have outdated settings. No I/O.
 #pragma once
 
 #include <array>

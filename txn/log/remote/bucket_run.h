@@ -1,5 +1,17 @@
 // Decides from the heartbeat whether this run of a store may change the bucket.
-// See docs/internals/tiered-storage.md#runs.
+//
+// A clone has its source's leader epochs, so the manifests cannot fence it. Each run of a node
+// therefore has a token, and `GuardedStore` passes changes on only while the heartbeat has that
+// token. bucket_run.cc gives the reason for each transition of `BucketOwnership`:
+//
+//   From       To         When the heartbeat
+//   kStarting  kOwner     is missing, or is that of the cleanly stopped predecessor
+//   kStarting  kWatching  is any other
+//   kWatching  kOwner     is unchanged for three intervals and 2 s
+//   kWatching  kBarred    is renewed twice by others
+//   kOwner     kWatching  was written by another run
+//
+// kBarred is stored in the data directories until `oncelog remote unbar`.
 //
 // THREADS  any thread. `renew` and `finish` block.
 #pragma once

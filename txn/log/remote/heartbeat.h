@@ -1,8 +1,8 @@
 // The object `oncelog.heartbeat`. Its public reader is in oncelog/remote.h.
 //
-// FORMAT  A state file with the line "SERIAL INTERVAL_MS WRITER". The owner of a bucket adds a line
-// with the token of its run, which release 0.1.5 ignores and drops. A member of a cluster keeps its
-// token in an object of its own, `oncelog.heartbeat.HASH`.
+// For a restore, the heartbeat only prevents a mistake. The manifests fence the old node.
+//
+// FORMAT  docs/internals/file-formats.md#the-bucket
 // THREADS  any thread; calls block.
 #pragma once
 

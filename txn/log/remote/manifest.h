@@ -1,6 +1,10 @@
 // The text of a manifest, the names of its objects, and the ways in which it changes. No I/O.
 //
-// FORMAT  docs/internals/tiered-storage.md
+// One manifest lists all segments of a partition, so the bucket describes itself. It grows at its
+// end, shrinks at its start, and changes only by a conditional write, so concurrent writers cannot
+// create a hole or an overlap. A leader first writes its epoch into it, which fences earlier ones.
+//
+// FORMAT  docs/internals/file-formats.md#the-bucket
 #pragma once
 
 #include <cstddef>
@@ -54,7 +58,8 @@ void extend_manifest(RemoteManifest& manifest, RemoteSegment segment,
 
 /// The segment that has `offset`, or null.
 const RemoteSegment* find_remote_segment(const RemoteManifest& manifest, Offset offset);
-/// The manifest's leader epochs, followed by the later ones of `local`.
+/// The manifest's leader epochs, followed by the later ones of `local`. Epoch queries need both, or
+/// a follower would keep divergent records.
 LeaderEpochCache merge_epochs(const RemoteManifest& manifest, const LeaderEpochCache& local);
 
 }  // namespace oncelog

@@ -1,10 +1,12 @@
 // An open log's copy of its manifest, which holds the log start offset that readers see. The
-// rest of the engine knows only the LocalStart.
+// rest of the engine knows only the LocalStart, so it cannot report one as the other. Recovery
+// therefore sees an ordinary log, and deleting records needs no bucket.
 //
 // INVARIANTS
 //   The copy agrees with the log, and ends at or below its end whenever appends are accepted.
 //   Only segments below the end of the durable copy are deleted locally. So a reader that takes the
-//   copy after the local start finds every offset in one of the tiers.
+//   copy after the local start finds every offset in one of the tiers, and an absent, outdated or
+//   foreign manifest cannot cause a deletion.
 // THREADS  the shard's driver, except where marked.
 #pragma once
 

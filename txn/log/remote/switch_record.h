@@ -19,8 +19,17 @@
 // reads when it is tiered again, and waits for the next write. A leader makes that write at once,
 // and repeats it for a follower that has read too late (`TieringConsent::awaited_serial`).
 //
-// Earlier releases wrote both forms, and so can read them.
-// See docs/internals/tiered-storage.md#turning-tiering-off for the whole protocol.
+// For example, tiering is turned off and on again before a follower has read the record:
+//
+//   Manifest       Leader              Follower
+//   7, tiering on                      learns of the switch, and stores kOwn
+//   8, the record  writes it           does not read it
+//   9, tiering on  cancels the switch  is tiered again, and reads 9. That could be from before the
+//                                      switch, so it keeps the hold, and reports 9
+//   10             writes once more    reads 10, and resumes local retention
+//
+// The record still lists the remaining segments, and only objects below its start expire.
+// tools/broker/replication/tiering_exit.h has the whole protocol.
 #pragma once
 
 #include <cstdint>

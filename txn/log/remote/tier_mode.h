@@ -1,5 +1,7 @@
 // The states of a log's tiered storage, and the plan for a change of its settings. No I/O.
-// See docs/internals/tiered-storage.md#states.
+//
+// When a log opens, both kinds of state follow from its settings, `oncelog.manifest` and
+// `oncelog.unconfirmed`. `plan_switch` serves both the open and `Log::set_options`.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +28,8 @@ constexpr bool has_tiers(TierMode mode) {
 /// kOff, kOn or kHeld.
 TierMode tier_mode_of(const LogOptions& options);
 
-/// A log's relation to its bucket.
+/// A log's relation to its bucket. A log may be stale if it is a backup or was recreated, or if it
+/// is still uncompared when another log of its store proves stale.
 enum class BucketStanding : std::uint8_t {
   kUncompared,  ///< since it was opened; nothing suggests that it is stale
   kConfirmed,
@@ -43,9 +46,11 @@ enum class ManifestEdit : std::uint8_t {
   kNone,
   kRewrite,  ///< a failed attempt to turn tiered storage off may have emptied the file
   kEmpty,
-  kEmptyForDeletion,  ///< also stores the permission to delete the objects
-  kEmptyIfAllLocal,   ///< unless records are only in the bucket
-  kHold,              ///< stops local retention; see switch_record.h
+  /// Also stores the permission to delete the objects, so that a later change of the settings
+  /// cannot cancel the deletion.
+  kEmptyForDeletion,
+  kEmptyIfAllLocal,  ///< unless records are only in the bucket
+  kHold,             ///< stops local retention; see switch_record.h
 };
 
 struct SwitchPlan {

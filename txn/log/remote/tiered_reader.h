@@ -1,7 +1,9 @@
 // The read path of a log across both tiers. Without tiered storage it only calls the LogReader.
 //
 // If an uploaded segment turns out to be corrupt or missing on the disk, reads up to its end can
-// use the bucket until the log is closed. No file changes, and neither does the local start.
+// use the bucket until the log is closed. No file changes, and neither does the local start, so a
+// transient error deletes nothing. `intact_start` moves past the segment, which shows a broker the
+// reads that can wait for the bucket. Below it, a fetch tries the disk and then the bucket.
 //
 // THREADS  any thread.
 #pragma once

@@ -1,5 +1,5 @@
-// A leader's rules for turning tiered storage off; see
-// docs/internals/tiered-storage.md#turning-tiering-off. They do no I/O.
+// A leader's rules for turning tiered storage off; see tools/broker/replication/tiering_exit.h.
+// They do no I/O.
 #pragma once
 
 #include <cstdint>
@@ -38,8 +38,8 @@ TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition
 
 /// Whether every follower has reported that it needs no bucket, after it had received the serial
 /// number of the switch record. An earlier report proves nothing, because the follower may have
-/// been tiered again before that record was written. A follower that has no bucket, or runs an
-/// earlier release than 0.1.7, returns no serial number, and its last report counts.
+/// been tiered again before that record was written. If a follower returns no serial number, as
+/// when it has no bucket, its last report counts.
 bool has_all_consents(const LeaderState& leader, std::int64_t switch_serial);
 
 }  // namespace oncelog::tools::broker

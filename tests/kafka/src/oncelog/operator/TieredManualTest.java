@@ -27,10 +27,9 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the commands of docs/guides/tiered-storage.md and docs/guides/tiered-runbook.md. */
+/** Runs the commands of docs/guides/tiered-storage.md. */
 class TieredManualTest {
   private static final String PAGE = "guides/tiered-storage.md";
-  private static final String RUNBOOK = "guides/tiered-runbook.md";
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
   // A segment holds 15 such records, so each round of 24 crosses a segment boundary.
   private static final String PADDING = " ".repeat(64 << 10);
@@ -60,7 +59,7 @@ class TieredManualTest {
     broker.kill();
     clients.close();
     Utils.delete(box.path("data").toFile());
-    String report = followRunbook("Restore a lost node");
+    String report = manual.run("Restore a lost node").out();
     assertTrue(report.contains("was retention.ms=31536000000"), report);
     broker = startBroker();
     assertEquals(topic.topicId(), describeTopic().topicId());
@@ -81,18 +80,13 @@ class TieredManualTest {
     broker.kill();
     assertExportHasThePrefixOf(committed.headMap(secondEnd).values());
 
-    followRunbook("Set a partition aside");
+    manual.run("Set a partition aside");
     startBroker();
     Wait.until("the bucket's history", () -> clients.lastStableOffset(ORDERS) >= secondEnd);
     List<String> kept = new ArrayList<>(readCommitted());
     box.oncelog("consume", "saved/orders-0", "--read-committed", "--from", "" + secondEnd)
         .ok().out().lines().map(String::strip).forEach(kept::add);
     assertEquals(List.copyOf(committed.values()), kept);
-  }
-
-  /** Runs the first code block after a heading of the runbook, and returns its output. */
-  private String followRunbook(String heading) throws Exception {
-    return manual.shell(Manual.block(RUNBOOK, heading)).await().ok().out();
   }
 
   private Child startBroker() throws Exception {
@@ -164,7 +158,7 @@ class TieredManualTest {
 
   /** The export ends at the last round, whose markers were not uploaded. */
   private void assertExportHasThePrefixOf(Collection<String> uploaded) throws Exception {
-    followRunbook("Leave for Kafka");
+    manual.run("Leave for Kafka");
     List<String> exported = box.oncelog("consume", "export/orders-0", "--read-committed")
         .ok().out().lines().map(String::strip).toList();
     assertEquals(new ArrayList<>(uploaded).subList(0, committed.size() - 12), exported);
