@@ -115,7 +115,7 @@ Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
     }
   }
   for (const OpenOutcome& outcome : store.open_batch(wanted, LogOpener::Mode::kOpenOrCreate)) {
-    // The program may not use a log that it has not listed. An event has reported the damage.
+    // The program may not use a log that is not in `topics`. An event reports the corruption.
     const bool is_damaged = !outcome.log.ok() && outcome.log.error().code == ErrorCode::kDamaged;
     if (!is_damaged || topics.contains(outcome.name.topic)) ONCELOG_TRY(outcome.log.status());
   }

@@ -1,4 +1,4 @@
-// Deletes the records that all named groups have consumed.
+// Deletes the records that all the given groups have consumed.
 #include <algorithm>
 
 #include "oncelog/backend.h"
@@ -35,7 +35,7 @@ bool is_worth_deleting(const LogCore& log, Offset start, Offset end, double byte
 /// Where the groups are in one log.
 struct Consumption {
   Offset end = 0;            ///< the lowest position of those that have one
-  Offset committed_end = 0;  ///< the same, but a stored start counts as the log start
+  Offset committed_end = 0;  ///< the same, but an initial offset counts as the log start
   bool is_complete = true;   ///< every group has a position
   std::vector<std::string> without_offset = {};
 };
@@ -123,7 +123,7 @@ class ConsumedInput {
     }
   }
 
-  /// At most `end`. A start that skips records, such as that of kLatest, has not consumed them.
+  /// At most `end`. An initial offset, such as that of kLatest, has not consumed what it skips.
   /// An idle partition can stay in that state for many calls, so the store remembers the result.
   Result<Offset> first_committed_offset(const std::shared_ptr<LogCore>& core, Offset start,
                                         Offset end) const {

@@ -199,8 +199,8 @@ void ConsumerCore::store_lowered_start() {
 
 void ConsumerCore::begin_reading(bool may_block) {
   if (is_reading_ || progress_ == nullptr) return;
-  // A seek past the log end fails the poll or resets the position. As a stored start, it would make
-  // a later run skip the records up to it.
+  // A seek past the log end fails the poll or resets the position. As an initial offset, it would
+  // make a later run skip the records up to it.
   const auto is_past_end = [](const std::unique_ptr<AssignedPartition>& partition) {
     return partition->position() > partition->log().offsets().log_end;
   };

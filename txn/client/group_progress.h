@@ -1,6 +1,7 @@
 // Compares a consumer's positions with its group's stored offsets. It selects the offsets that a
 // commit has to write and those that the consumer stores by itself, and finds the commits of others
-// that it must not replace. See docs/reference/clients.md#positions.
+// that it must not replace. oncelog/consumer.h has the rules. A "start" here is the position where
+// the consumer began, which is stored as the group's initial offset.
 //
 // Partitions are numbered in the order of `add`. A commit costs what its changed partitions cost,
 // and reads the offsets log only after another has committed one of the consumer's partitions.

@@ -1,7 +1,8 @@
 // Compares the record of a transactional id with a partition's producer state, without any I/O.
 //
 // The two disagree if the partition was imported from another cluster, or if a power loss kept a
-// batch but not the record that added its partition. See docs/reference/transactions.md.
+// batch but not the record that added its partition. See
+// docs/reference/transactions.md#crash-safety.
 #pragma once
 
 #include <span>

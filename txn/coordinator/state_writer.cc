@@ -1,6 +1,6 @@
 // Appends to a partition of the transaction log.
 //
-// A broker that is cut off from the cluster does not learn that it was replaced, and clients may
+// A broker that is isolated from the cluster does not learn that it was replaced, and clients may
 // still reach it. Its state is then out of date, but it can no longer replicate a record. So before
 // a coordinator refuses a producer, acknowledges a version 1 retry or finds nothing to abort, it
 // writes the id's record again, or a tombstone if the id is unknown. On a replaced coordinator that

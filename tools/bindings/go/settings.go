@@ -33,7 +33,7 @@ import (
 //   - reserve.bytes (default 16 MiB): space in each directory that is released on a full disk
 //   - open.files.max (default 1024): cached file descriptors
 //   - shards.per.directory (default 1): cores for the appends of each directory
-//   - background (default true): periodic checkpoints, transaction timeouts and freeing of space
+//   - background (default true): periodic saves of sidecars and offset checkpoints, transaction timeouts and freeing of space
 //   - remote.storage.url: the bucket of tiered storage: "s3://BUCKET/PREFIX" or "file:///DIRECTORY"
 //   - remote.storage.endpoint (default AWS_ENDPOINT_URL): the S3 server, such as "https://host:9000"
 //   - remote.storage.region (default AWS_REGION): the bucket's region

@@ -60,20 +60,21 @@ struct Backend {
   /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.
   /// A new partition gets the settings of its topic's other partitions.
   ///
-  /// A log of a topic that is neither listed nor internal stays closed if it is corrupt or has lost
-  /// records. So does one without stored settings, as Kafka writes it, because it may be compacted
-  /// or a replica. Records are deleted only by a retention or compaction that was set explicitly.
+  /// If a topic is neither in `topics` nor internal, a log of it stays closed if it is corrupt or
+  /// has lost records. So does one without stored settings, as Kafka writes it, because it may be
+  /// compacted or a replica. Records are deleted only by an explicitly set retention or compaction.
   ///
   /// Aborts the undecided transactions that a `Producer` or `append_atomically` left behind, unless
-  /// they are prepared. If a marker cannot be written, it reports a kWarning event and retries in
-  /// the background.
+  /// they are prepared, or their producer has `reopen` and is still open in this process. Keeps
+  /// those of Kafka's clients and of unknown origin. If a marker cannot be written, it reports a
+  /// kWarning event and retries in the background.
   ///
   /// Errors, after which nothing is open:
   /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects
   ///   replication.
   /// - Those of Store::open, OffsetStore::open and TransactionCoordinator::open.
-  /// - kDamaged: a listed topic is corrupt or has lost records (see recorded_loss.h), or the stored
-  ///   settings of any log are corrupt.
+  /// - kDamaged: one of `topics` is corrupt or has lost records (see recorded_loss.h), or the
+  ///   stored settings of any log are corrupt.
   /// - The others of Store::open_log_with, for the first log that fails. To continue without that
   ///   log, open the components separately.
   static Result<Backend> open(const StoreOptions& store_options,
@@ -87,33 +88,56 @@ struct Backend {
   /// Durably appends to several logs, and commits all the records or none, also after a crash.
   /// On disk it is a Kafka transaction, whose marker takes one more offset in each log, and readers
   /// with kReadCommitted see the logs change one after another. The records are copied. A later
-  /// append can overtake a call in progress.
+  /// append can overtake a call in progress. On success the records are visible, unless an earlier
+  /// open transaction holds back a log's last stable offset.
+  ///
+  /// All batches are validated before any is appended, and all expected offsets are checked at one
+  /// instant. A call takes one flush if its logs share a journal with the coordinator, and it has
+  /// at most 128 KiB. Concurrent calls share that flush. Any other call is undecided for a while,
+  /// and conditional appends to its logs then fail with kBusy.
+  ///
+  /// Up to 64 calls run at once, under the transactional ids oncelog-atomic-append-0 to -63, and
+  /// further ones wait in order. An id's first use after `open` takes up to two more flushes.
   ///
   /// Errors, after which no such reader sees any of the records:
   /// - kInvalidArgument: the list or an entry's `records` is empty, a log is null, listed twice or
   ///   of another store, `coordinator` is null or replicated, or there is an expected offset and
   ///   the logs are on different shards.
   /// - kInvalidTopic: a log belongs to an internal topic.
-  /// - kOffsetConflict: `Error::path` is that log's directory, and `Error::offset` its end.
-  /// - The others of Log::append, also for the coordinator's own log.
+  /// - kOffsetConflict: `Error::path` is that log's directory, and `Error::offset` its end. Nothing
+  ///   is stored, not even a marker.
+  /// - kBusy: retry.
+  /// - The others of Log::append, also for the coordinator's own log. A batch that a log had
+  ///   already accepted is aborted, so it and its marker take offsets.
   ///
   /// kOutcomeUnknown means that a write of the commit or of a marker has failed. The next `open` at
   /// the latest then shows all the records or none.
   AtomicAppendResults append_atomically(const std::vector<AtomicAppend>& appends) const;
   /// Does not block, and is allowed in a callback. `done` runs as the callbacks of a Log do.
+  /// The call counts against StoreOptions::queue_memory_bytes, and fails with kBusy beyond it.
   void append_atomically(const std::vector<AtomicAppend>& appends,
                          std::function<void(AtomicAppendResults)> done) const;
   /// Copies all logs as of one instant, while producers and consumers continue.
   /// Errors: those of Store::back_up.
   Status back_up(const std::string& data_dir) const;
   /// Deletes the records of `topic` below the positions that all `groups` have durably committed,
-  /// and frees their space. A stored start counts up to the first committed record. Skips a
-  /// partition in which a group has no valid offset, and warns of that once. It postpones
-  /// small deletions, so call it after every commit; see
-  /// docs/reference/clients.md#deleting-consumed-input.
+  /// but not past the last stable offset. To free their space, it rolls the active segment, and
+  /// ignores file.delete.delay.ms. On a full disk, it uses the store's reserve.
+  /// See docs/guides/running-a-job.md#deleting-consumed-input.
+  ///
+  /// It writes nothing until a partition has about 4 MiB or a whole segment to delete, or the disk
+  /// is full. More than four partitions share 16 MiB, with at least 64 KiB each. So call it after
+  /// every commit, and after an empty poll, which can store a position past aborted records.
+  ///
+  /// A partition is skipped unless every group has an offset that is in the log's range and passes
+  /// the consumer's check for lost records. A provisional initial offset, -1 and the offset of an
+  /// open transaction do not count. If a missing offset blocks a deletion, the store warns once for
+  /// that group and topic. A group that has only an initial offset has consumed nothing, so only
+  /// the aborted records and markers before the first committed record are deleted.
+  ///
   /// Errors:
   /// - kInvalidArgument: `groups` is empty, `store` or `offsets` is null, or the latter is
-  /// replicated.
+  ///   replicated.
   /// - kInvalidTopic: the topic is internal.
   /// - kPolicyViolation: a partition is compacted.
   /// - kNotFound, kNotOpen: the topic does not exist, or a partition is not open.

@@ -37,11 +37,8 @@ struct ConsumerOptions {
   /// Makes `poll` fail if records were deleted before they were read, or if records that were read
   /// are gone: after a truncation, a power loss, or a recreation of the log. `reset` then only
   /// selects the first position. Compaction is not reported. If false, the consumer continues
-  /// at a truncation that it sees, and otherwise at `reset`.
-  ///
-  /// With a group, `open` stores provisional starts, which the first poll or wait replaces with the
-  /// positions where reading begins. An empty poll stores advances past markers and aborted
-  /// records, unless a returned record is uncommitted. See docs/reference/clients.md#positions.
+  /// at a truncation that it sees, and otherwise at `reset`. With a group, it also makes the
+  /// consumer store some offsets by itself; see `Consumer`.
   bool fail_on_data_loss = true;
   std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
   /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
@@ -66,6 +63,29 @@ struct ConsumedRecord {
   RecordView record;
 };
 
+/// docs/guides/running-a-job.md#positions says where a consumer begins. The next two sections
+/// apply to one with a group and `fail_on_data_loss`.
+///
+/// INITIAL OFFSETS  If the group has no offset for a partition, the consumer stores its position
+/// there, so that a restart before the first commit skips nothing.
+/// - `open` stores a provisional initial offset. OffsetStore::offsets omits it, so a program can
+///   see that its group is new.
+/// - The first poll or wait replaces that with the position where reading begins. From then on the
+///   initial offset never rises, but `seek` can lower it.
+/// - A commit replaces it, unless the consumer has not moved from it yet.
+///
+/// SKIPPED OFFSETS  Deleted markers and aborted records are not a loss. So a poll that finds only
+/// those commits the position after them, and keeps the offset's metadata and leader epoch. It
+/// commits nothing while a record that it has returned is uncommitted, in any partition. If an
+/// operator moves the offset meanwhile, that offset is kept until the partition returns a record.
+///
+/// LOST RECORDS  After a truncation, other records reuse the offsets. So each offset is committed
+/// with the log's topic id and the checksum of the last batch, which the next consumer checks.
+/// - Kafka's clients commit no checksum, so their offsets are only checked against the log's range.
+/// - A truncation goes unnoticed if the record before the offset was replaced by an identical one,
+///   or has since been deleted or compacted.
+/// - If `oncelog repair --topic-id` changes a log's id, the log counts as recreated.
+///
 /// After Producer::begin_with, the functions have these further errors:
 /// - kInvalidTxnState: `seek`, `rewind` or `commit` was called before the transaction ended. Or
 ///   `poll` was called while it is prepared, or while its commit or abort must be repeated.
@@ -87,8 +107,8 @@ class Consumer {
                                                 const ConsumerOptions& options = {});
   /// Opens a consumer of all partitions of `topics`. It reads a partition from its start, whatever
   /// `reset` says, if it is created while the consumer is open, or if the group's offsets show that
-  /// it was added after the group began. Unlike in Kafka, a group does not divide the partitions
-  /// among its consumers.
+  /// it was added after the group began. The offsets of Kafka's clients cannot show that. Unlike in
+  /// Kafka, a group does not divide the partitions among its consumers.
   /// Errors:
   /// - kInvalidArgument: `topics` is empty.
   /// - kNotFound: a topic does not exist.
@@ -108,6 +128,10 @@ class Consumer {
   /// Errors:
   /// - kOffsetOutOfRange, kOffsetGap: with `fail_on_data_loss`, until `seek` is called for the
   ///   partition. `Error::path` is "topic-partition", and `Error::offset` is where to resume.
+  ///   That is the new end if the log was truncated while this consumer was open, and otherwise the
+  ///   log start or the end of the gap. Commit after the `seek`, or the next `rewind` or restart
+  ///   returns to the lost position.
+  /// - kNotOpen: a log was deleted, and its buffered records were returned. Open a new consumer.
   /// - kInvalidTxnState: Producer::send_offsets got offsets of records that this consumer returned,
   ///   and the transaction was aborted, has failed or has lost its producer. It lasts until
   ///   `rewind`, a `seek` in the partition that `Error::path` names, or a commit of those offsets.
@@ -138,23 +162,28 @@ class Consumer {
   /// - kInvalidArgument: `offset` is negative.
   /// - kOffsetOutOfRange: the log was truncated below `offset` after it was read.
   Result<GroupOffset> position_at(const TopicPartition& partition, Offset offset) const;
-  /// Sets a partition's position. If the group has a stored start and no commit, a backward seek
-  /// after the first poll also lowers that start, at most to where this consumer opened, and waits
-  /// for the write. See docs/reference/clients.md#positions.
+  /// Sets a partition's position. Commit after a seek that skips input, or a restart undoes it.
+  ///
+  /// If the group has only an initial offset, a backward seek within the log's range lowers that
+  /// too, but not below where this consumer opened. It waits for that write, except in a callback
+  /// or with a replicated offset store. If the write fails, the seek still succeeds, the store
+  /// warns, and each empty poll tries again.
   /// Errors:
   /// - kNotFound: the partition is not assigned to this consumer.
   Status seek(const TopicPartition& partition, Offset offset);
   Status seek(const TopicPartition& partition, OffsetReset where);
   /// Moves all positions back to the group's committed offsets. A partition without one returns to
-  /// its last `seek`, or else to its start. Call it after aborting a transaction of
-  /// Producer::begin, to poll its input again. Producer::begin_with does not need it.
+  /// its last `seek`, or else to where the consumer began. Call it after aborting a transaction of
+  /// Producer::begin, to poll its input again. Producer::begin_with does not need it. An offset
+  /// that another worker has committed is checked again, so `poll` can report a loss again.
   /// Errors, after which no position has changed:
   /// - kInvalidArgument: the consumer has no group.
   /// - kUnstableOffsetCommit: an open transaction has an offset for one of the partitions.
   /// - Those of OffsetStore::offsets.
   Status rewind();
   /// Commits the positions for the group. Skips those that are stored already, unless that was over
-  /// a tenth of OffsetStoreOptions::retention_ms ago.
+  /// a tenth of OffsetStoreOptions::retention_ms ago. They are written atomically, as one batch of
+  /// any size, whatever the max.message.bytes of __consumer_offsets.
   /// Errors:
   /// - kInvalidArgument: the consumer has no group.
   /// - Those of OffsetStore::commit.

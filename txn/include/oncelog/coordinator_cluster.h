@@ -4,6 +4,14 @@
 // others, with Visibility::kEmbedder. It calls `load` for each partition that it comes to lead, and
 // `unload` when that leadership ends. See docs/reference/transactions.md#replication.
 //
+// Each change is a record. It takes effect once the high watermark passes it, if the broker still
+// leads in the same epoch. While it is pending, even after its call has timed out, other changes of
+// that transactional id fail with kConcurrentTransactions.
+//
+// An isolated broker does not learn that it was replaced. Its clients get only retriable errors,
+// except that a producer with an older epoch is refused at once. `verify`, `describe` and `list`
+// may use its outdated state.
+//
 // STABILITY  stable
 #pragma once
 

@@ -77,6 +77,11 @@ struct OffsetCommit {
 ///
 /// The caller manages group membership and generations, and checks that a member may commit.
 ///
+/// All types of groups share one set of ids. The records of share and streams groups are kept, but
+/// not decoded. Storing a classic group or a complete KIP-848 group deletes the records of any
+/// KIP-848 or streams group with that id, and so does `forget_group`. Check `group_type` first, and
+/// make none of these calls for the id of a share group.
+///
 /// THREADS  any. Callbacks run on the store's thread or in `Store::poll`.
 ///
 /// Errors common to all functions:
@@ -131,7 +136,7 @@ class OffsetStore {
                                                int transaction_version = 2);
 
   /// Returns the group's committed and pending offsets, sorted by partition. Like `groups`, it
-  /// omits the provisional start of a `Consumer` that has not begun to read.
+  /// omits the provisional initial offset of a `Consumer` that has not begun to read.
   Result<std::vector<GroupOffset>> offsets(const std::string& group);
   /// Like `offsets`, for a consumer that must not reprocess the input of a transaction that is
   /// about to commit.
@@ -153,14 +158,15 @@ class OffsetStore {
               std::function<void(Status)> done);
   /// Durably deletes the offsets of all groups for a topic, including pending ones, and returns
   /// their number. Commits that have not completed yet may survive. Like expiry, it skips
-  /// partitions that are not loaded.
+  /// partitions that are not loaded, so call both on every broker.
   Result<std::size_t> remove_topic(const std::string& topic);
   void remove_topic(const std::string& topic, std::function<void(Result<std::size_t>)> done);
   /// Deletes expired offsets and returns their number. Keeps pending offsets and the groups for
   /// which `in_use` returns true. `in_use` must not call this object.
   ///
   /// Also keeps a job's position, which is an offset with a fingerprint, unless its partition was
-  /// in this store and has been deleted. With `replication`, it keeps all such offsets.
+  /// in this store and has been deleted. With `replication`, it keeps all such offsets. Once a
+  /// `Consumer` has polled from an offset, it has a fingerprint, whoever wrote it.
   Result<std::size_t> expire(const std::function<bool(const std::string& group)>& in_use = {});
   /// The same, with a decision for each topic of a group.
   Result<std::size_t> expire(

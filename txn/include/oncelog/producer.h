@@ -40,7 +40,8 @@ struct ProducerOptions {
   /// until `flush`, `prepare` or `commit`.
   ///
   /// Otherwise `send` submits a full batch and continues. It waits for a partition's first batch,
-  /// and whenever 4 MiB are submitted. A batch that fails also fails those buffered after it.
+  /// and whenever 4 MiB are submitted. If a batch fails, a later call returns its error, and the
+  /// batches that were buffered after it fail too.
   std::int64_t linger_ms = 0;
   Codec codec = Codec::kNone;
   std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1
@@ -50,11 +51,13 @@ struct ProducerOptions {
   /// kNotCoordinator are not retried.
   std::function<Result<Backend>(const Error& why)> reopen = nullptr;
   /// Inside a transaction, a batch without callbacks is written but not synced when it is sent.
-  /// `flush` and `commit` sync all partitions concurrently; see
-  /// docs/reference/transactions.md#crash-safety.
+  /// All partitions are synced concurrently by `flush`, `prepare` and `commit`, and whenever 4 MiB
+  /// are unsynced. With the default visibility, even kReadUncommitted sees a record only then.
+  /// See docs/reference/transactions.md#crash-safety.
   bool defer_sync = true;
   /// transaction.two.phase.commit.enable: allows `prepare`. The producer's transactions never time
-  /// out, so `transaction_timeout_ms` is ignored. Requires `transactional_id`.
+  /// out, so `transaction_timeout_ms` is ignored. Requires `transactional_id`. Once a prepared
+  /// transaction has committed, that id never expires, because it holds the last committed token.
   bool two_phase = false;
   /// `open` takes over a prepared transaction of the id, for `complete`. If false, it aborts it.
   bool keep_prepared = true;
@@ -109,7 +112,7 @@ class Producer {
   /// records that it sends during `commit` or `prepare` belong to that transaction.
   /// Errors:
   /// - kInvalidTxnState: the producer is transactional and no transaction is open, or it is
-  /// prepared.
+  ///   prepared.
   /// - kInvalidTopic: the topic is __consumer_offsets or __transaction_state.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
@@ -143,6 +146,9 @@ class Producer {
   Status begin_with(Consumer& consumer);
   /// Commits a group's offsets as part of the transaction. If that does not commit, the group's
   /// consumers that had read up to these offsets are not rewound, but fail in Consumer::poll.
+  /// That does not protect a consumer without a group, or one whose offsets this producer has
+  /// never sent. So call Consumer::rewind or `seek` after every abort. The offsets are written as
+  /// one batch, whatever the max.message.bytes of __consumer_offsets.
   /// Errors:
   /// - kInvalidTxnState: no transaction is open, or it is prepared.
   /// - kInvalidArgument: `Backend::offsets` is null, or `begin_with` commits this group's offsets.
@@ -150,15 +156,26 @@ class Producer {
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   /// Flushes, commits, and waits until every partition has its marker. Safe to call again if the
   /// outcome is unknown. Until then, or until an abort succeeds, sends fail with kInvalidTxnState.
+  ///
+  /// A small transaction is committed in one step, with the same guarantees and less CPU time:
+  /// - All its logs share one journal with the coordinator, and the store has no replicas.
+  /// - `defer_sync` is set, and `two_phase` is not.
+  /// - It has at most 128 KiB of batches, including their headers, and no record with a callback.
+  /// - Nothing was sent yet by `flush`, `send_offsets` or a full batch. `begin_with` sends nothing.
+  ///
   /// Errors:
   /// - kInvalidTxnState: no transaction is open.
-  /// - kConcurrentTransactions: the outcome is decided, but a marker cannot be written yet.
+  /// - kConcurrentTransactions: the outcome is decided, but a marker could not be written within
+  ///   `delivery_timeout_ms`. A closed log is not opened for that, unless the transaction is
+  ///   prepared.
   /// - kTransactionAbortable: after `begin_with`, another worker of the group has committed or is
-  ///   committing one of the partitions since the consumer loaded its offset. This producer's own
-  ///   `send_offsets` does not count. Abort, and poll again.
+  ///   committing one of the partitions since the consumer loaded its offset. Abort, and poll
+  ///   again. This producer's `send_offsets`, the consumer's `commit`, and OffsetStore::commit of
+  ///   the consumer's `positions` do not count.
   /// - Those of `send_offsets`, after `begin_with`.
   Status commit();
-  /// Discards unsent records and aborts the transaction. Errors: as for `commit`.
+  /// Discards unsent records and aborts the transaction. Opens its closed logs for their markers,
+  /// as `open` does. Errors: as for `commit`.
   Status abort();
 
   /// The first phase of a commit together with a database. Makes the transaction durable without
@@ -172,6 +189,7 @@ class Producer {
   /// The second phase. Pass the token that the database holds, after its commit and after every
   /// `open`. Commits the open transaction if `token` names it, and otherwise aborts it. Success
   /// means that the token's transaction, if it names one, is committed. Safe to call again.
+  /// A default token aborts any open transaction, and is never refused as outdated.
   /// Errors:
   /// - kInvalidArgument: `two_phase` is not set.
   /// - kInvalidTxnState: the token is not that of the last prepared transaction that committed. It

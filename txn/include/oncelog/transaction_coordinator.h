@@ -44,7 +44,7 @@ struct CoordinatorOptions {
   bool resume_after_timeout = false;
   /// Partitions that exist but are not in the store. A transaction that wrote to one stays decided
   /// until its log is opened. Other absent partitions count as deleted and get no marker, unless a
-  /// data directory could not be read.
+  /// data directory could not be read, or their deletion has failed.
   std::vector<TopicPartition> absent_partitions = {};
   /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
   /// those in docs/reference/transactions.md#internal-topics.
@@ -137,14 +137,16 @@ struct TransactionSummary {
 ///
 /// A call waits while the id's previous transaction is completing. Every call can be retried after
 /// a lost response, except that a retry with `InitProducer::expected` is fenced if the coordinator
-/// was reopened in between.
+/// was reopened in between. In a cluster, it is also fenced if the leader has changed, or if the
+/// first attempt timed out while it aborted a transaction.
 ///
 /// THREADS  any. Callbacks run on the store's thread or in `Store::poll`. After `close` returns,
 /// only callbacks of later calls run.
 ///
 /// Errors common to all functions:
 /// - kConcurrentTransactions: the previous transaction cannot complete because a log is closed,
-///   full or failed; retry.
+///   full or failed; retry. If a partition has rejected its marker, this lasts until an operator
+///   ends the transaction there.
 /// - kProducerFenced: the epoch is not the current one.
 /// - kInvalidProducerIdMapping: the transactional id is unknown or has another producer id, or
 ///   another producer has used the producer id in a partition; call `init_producer`.
@@ -194,8 +196,15 @@ class TransactionCoordinator {
   void set_under_min_isr(std::int32_t partition, bool is_under);
 
   /// Assigns a producer id and epoch, fencing earlier producers of the transactional id. New
-  /// producer ids start at a random value above 2^40. A stored id is replaced if another producer
-  /// has used it in an open log.
+  /// producer ids start at a random value above 2^40, so that they differ from those of Kafka,
+  /// which counts from 0. Each start skips up to 2^32 more, so that two copies of a store are
+  /// unlikely to issue the same ones. An open transaction with such an id may be a prepared one, so
+  /// retention keeps its records.
+  ///
+  /// A transactional id keeps a lower producer id, unless a two-phase `Producer` opens it. A low
+  /// id may not be unique, so each partition that it adds takes a flush, and retention ignores its
+  /// open transactions, as in Kafka. A stored id is replaced if another producer has used it in an
+  /// open log.
   /// Errors:
   /// - kInvalidTransactionTimeout: `timeout_ms` is not in 1..timeout_max_ms.
   /// - kCoordinatorLoading: no producer id can be allocated now.

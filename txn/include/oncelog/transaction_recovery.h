@@ -2,6 +2,7 @@
 //
 // A `Producer` can write a batch before __transaction_state lists its partition, and Kafka would
 // never end such a transaction. `Backend::open` does, so only an offline tool needs this class.
+// It creates no topic, and changes no setting.
 //
 // THREADS  one at a time. Calls block.
 //

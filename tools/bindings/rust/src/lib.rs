@@ -1,24 +1,55 @@
 //! An embedded log with transactions, stored as Apache Kafka partition directories.
 //!
-//! Open a [`Backend`], and use a [`Producer`] and a [`Consumer`]. For [`Log::append_record`] and
-//! [`Log::read`], a [`Store`] and its [`Log`]s are enough. An event store also uses
-//! [`Log::append_records_at`] and [`Backend::append_atomically`].
-//! A broker serves Kafka's clients with the requests of a [`Coordinator`] and an [`OffsetStore`],
-//! [`Log::fetch_batches`] and [`Store::wait_any`].
-//! [`Settings`] lists the settings, and [`ErrorKind`] the errors.
+//! [`Settings`] lists the settings, and [`ErrorKind`] the errors. A null key or value is `None`.
 //!
 //! Values can be dropped in any order. Dropping the last one that came from a store closes the
-//! store cleanly, which blocks.
+//! store cleanly, which blocks. To share a store or a log between threads, clone it.
+//!
+//! # A job
+//!
+//! Call [`Backend::open_at`], and use a [`Producer`], a [`Consumer`] and, for state, a [`Table`].
+//! Call [`Producer::begin_with`] before each poll, so that the commit includes the position.
+//! [`Backend::delete_consumed`] deletes processed input, and [`Backend::back_up`] copies the
+//! running store. [`Producer::prepare`] commits together with a database.
+//!
+//! # An event store
+//!
+//! For [`Log::append_record`] and [`Log::read`], a [`Store`] and its [`Log`]s are enough.
+//! [`Log::append_records_at`] appends only if the log ends at an offset, and
+//! [`Backend::append_atomically`] appends to several logs. [`Log::set_user_data`] stores bytes of
+//! your own with a log.
+//!
+//! # A broker
+//!
+//! | Request | Call |
+//! |---|---|
+//! | Produce | [`Coordinator::produce_all`], and [`Batch::from_owner`] to avoid a copy |
+//! | Fetch | [`Log::fetch_batches`], [`Store::wait_any`] |
+//! | ListOffsets | [`Log::offset_for_timestamp`] |
+//! | InitProducerId, EndTxn | [`Coordinator::init_producer`], [`Coordinator::end`] |
+//! | AddPartitionsToTxn | [`Coordinator::add_partitions`] |
+//! | AddOffsetsToTxn | [`Coordinator::add_offsets`] |
+//! | TxnOffsetCommit | [`Coordinator::commit_offsets`] |
+//! | OffsetCommit, OffsetFetch | [`OffsetStore::commit`], [`OffsetStore::offsets`] |
+//!
+//! [`TransactionVersion::of_request`] gives the transaction version of EndTxn and TxnOffsetCommit,
+//! and [`Error::response_code`] the error code of a response. The crate's `tests/broker.rs` runs
+//! transactions through these calls.
 //!
 //! # Asynchronous calls
 //!
 //! The functions that end in `_async` work with any executor, and do not block it. Waiting for
 //! records, for an append, for an offset commit or for a coordinator's request occupies no thread.
-//! Reads, and the calls of a producer, share a few threads of the store while they do I/O. A send
-//! that only adds its record to a batch needs none.
+//! While they do I/O, the reads of a store share 8 threads, and the calls of its producers 32. A
+//! send that only adds its record to a batch needs none.
 //!
 //! Dropping a future cancels a wait or a poll, and loses no record. Any other call that has
 //! started continues, so it may still take effect. The next call on a producer waits for it.
+//!
+//! # Linking
+//!
+//! The crate links the static C library, or `liboncelog_c.so` with the feature `shared`. If no
+//! library is installed, a crate from a git URL builds the static one, always optimized.
 #![deny(missing_docs, unsafe_op_in_unsafe_fn)]
 
 mod append;
