@@ -1,4 +1,7 @@
-"""The Conan 2 recipe of the library. It links the system's dependencies, not Conan packages."""
+"""The Conan 2 recipe of the library. It links the system's dependencies, not Conan packages.
+
+The S3 client refuses s3:// URLs unless libcurl's headers were installed when it was built.
+"""
 
 import os
 import re

@@ -7,7 +7,7 @@
 //
 // INVARIANTS  A record changes neither the list of segments nor the window W. Losing one therefore
 // leaves a sidecar that is valid, with an earlier checkpoint or start offset.
-// FORMAT  docs/internals/file-formats.md#later-checkpoints
+// FORMAT  docs/internals/file-formats.md#later-saves
 #pragma once
 
 #include <cstddef>

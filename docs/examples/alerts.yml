@@ -108,21 +108,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Uploads of {{ $labels.topic }}-{{ $labels.partition }} are falling behind"
-          runbook: docs/guides/tiered-runbook.md#uploads-fall-behind
+          runbook: docs/guides/tiered-storage.md#uploads-fall-behind
       - alert: OncelogRemoteDiverged
         expr: oncelog_log_remote_diverged > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The bucket contradicts {{ $labels.topic }}-{{ $labels.partition }}"
-          runbook: docs/guides/tiered-runbook.md#a-log-has-diverged
+          runbook: docs/guides/tiered-storage.md#a-log-has-diverged
       - alert: OncelogRemoteBarred
         expr: oncelog_remote_barred > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found another node using its bucket"
-          runbook: docs/guides/tiered-runbook.md#a-node-is-barred
+          runbook: docs/guides/tiered-storage.md#a-node-is-fenced-from-the-bucket
       - alert: OncelogUnderMinIsr
         expr: oncelog_under_min_isr_partitions > 0
         for: 1m
@@ -150,4 +150,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replicas are waiting for repair"
-          runbook: docs/reference/cluster.md#damaged-replicas
+          runbook: docs/guides/cluster.md#damaged-replicas

@@ -38,8 +38,7 @@ class Manual : public ::testing::Test {
 
 TEST_F(Manual, ShowsTheExamplesThatAreCompiled) {
   for (const auto& [page, source] :
-       {std::pair{"README.md", "docs/examples/billing.cc"},
-        std::pair{"docs/guides/concepts.md", "docs/examples/stock.cc"},
+       {std::pair{"docs/guides/running-a-job.md", "docs/examples/billing.cc"},
         std::pair{"docs/reference/library.md", "docs/examples/append_and_fetch.cc"}}) {
     const std::string compiled = between(text_of(source), "// [example]\n", "// [example]");
 
@@ -48,9 +47,13 @@ TEST_F(Manual, ShowsTheExamplesThatAreCompiled) {
   }
 }
 
-TEST_F(Manual, AppendExampleIsADuplicateTheSecondTime) {
-  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 0\nduplicate: 1\ntea at offset 0\n");
-  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 1\nduplicate: 1\ntea at offset 0\n");
+TEST_F(Manual, ReadmeShowsTheFirstProgram) {
+  EXPECT_EQ(between(text_of("README.md"), "```cpp\n", "```"), text_of("docs/examples/hello.cc"));
+}
+
+TEST_F(Manual, AppendExampleStoresOneMoreRecordInEachRun) {
+  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "tea at offset 0\n");
+  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "tea at offset 0\ntea at offset 1\n");
 }
 
 TEST_F(Manual, BillingExampleReadsEachRecordOnce) {
@@ -118,12 +121,12 @@ TEST_F(Manual, ListsEveryLogAndStoreOption) {
 }
 
 #ifdef ONCELOG_PROGRAM
-/// The `sh` blocks of a page as one script. A line that ends in "# exits N" must do so.
-std::string commands_of(const char* page) {
+/// The `sh` blocks of a text as one script. A line that ends in "# exits N" must do so.
+std::string commands_in(std::string_view text) {
   std::string script = "oncelog() { '" ONCELOG_PROGRAM
                        "' \"$@\"; }\n"
                        "exits() { local code=0; \"${@:2}\" || code=$?; [[ $code == $1 ]]; }\n";
-  for (const std::string& block : all_between(text_of(page), "```sh\n", "```")) {
+  for (const std::string& block : all_between(text, "```sh\n", "```")) {
     std::istringstream lines(block);
     for (std::string line; std::getline(lines, line);) {
       const auto comment = line.find("# exits ");
@@ -135,7 +138,7 @@ std::string commands_of(const char* page) {
 }
 
 TEST_F(Manual, RunbooksRunAsWritten) {
-  const std::string output = shell("set -v\n" + commands_of("docs/guides/operations.md"));
+  const std::string output = shell("set -v\n" + commands_in(text_of("docs/guides/operations.md")));
 
   EXPECT_NE(output.find("\nblocked\n"), std::string::npos) << output;
   EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume restored/orders-0"), shell("seq 1000"));
@@ -144,24 +147,36 @@ TEST_F(Manual, RunbooksRunAsWritten) {
 
 TEST_F(Manual, JobGuideQuotesCompiledCodeAndRunsAsWritten) {
   const char* const page = "docs/guides/running-a-job.md";
-  const std::string compiled =
-      text_of("docs/examples/job/ledger.h") + text_of("docs/examples/job/main.cc");
+  const std::string compiled = text_of("docs/examples/billing.cc") +
+                               text_of("docs/examples/job/ledger.h") +
+                               text_of("docs/examples/job/main.cc");
   for (const std::string& snippet : all_between(text_of(page), "```cpp\n", "```"))
     EXPECT_NE(compiled.find(snippet), std::string::npos) << snippet;
 
+  const std::string text = text_of(page);
+  const std::string after_build = text.substr(text.find("\nRun the other commands"));
   const std::string output =
-      shell("ledger() { '" ONCELOG_README_LEDGER "' \"$@\"; }\n" + commands_of(page) +
+      shell("billing() { '" ONCELOG_README_BILLING
+            "'; }\n"
+            "ledger() { '" ONCELOG_README_LEDGER "' \"$@\"; }\n" +
+            commands_in(after_build) +
             "ledger; oncelog consume data/statements-0 --read-committed --last 4");
 
   for (const std::string& shown : all_between(text_of(page), "```text\n", "```"))
     EXPECT_NE(output.find(shown), std::string::npos) << output;
+  EXPECT_NE(output.find("billed 2 orders\ninvoice for tea\ninvoice for cake\n"), std::string::npos)
+      << output;
   EXPECT_NE(output.find("\nfive\n"), std::string::npos) << output;
   EXPECT_TRUE(output.ends_with("\n1000 500500\n5 5\n7 12\n7 19\n")) << output;
 }
 
 TEST_F(Manual, ShowsTheOutputOfItsCommandLineExample) {
-  EXPECT_EQ(shell("{\n" + commands_of("docs/reference/cli.md") + "} | sed \"s|$(pwd -P)|/srv|\""),
-            between(text_of("docs/reference/cli.md"), "```text\n", "```"));
+  const std::string section =
+      between(text_of("docs/guides/operations.md"), "\n## Commands\n", "\n##");
+
+  ASSERT_FALSE(section.empty());
+  EXPECT_EQ(shell("{\n" + commands_in(section) + "} | sed \"s|$(pwd -P)|/srv|\""),
+            between(section, "```text\n", "```"));
 }
 
 TEST_F(Manual, SingleBrokerExampleCommitsItsTransaction) {
@@ -171,7 +186,7 @@ TEST_F(Manual, SingleBrokerExampleCommitsItsTransaction) {
 }
 
 TEST_F(Manual, ScriptExampleMeetsItsExpectations) {
-  EXPECT_NE(shell(commands_of("tools/cli/script/README.md")).find("\"duplicate\":true"),
+  EXPECT_NE(shell(commands_in(text_of("tools/cli/script/README.md"))).find("\"duplicate\":true"),
             std::string::npos);
 }
 
@@ -189,7 +204,7 @@ TEST_F(Manual, ListsTheCommandsOfTheProgram) {
 
   const auto offered = words_after(between(help, "Subcommands:", "\nExit codes"), "\n  ");
   const auto listed =
-      words_after(between(text_of("docs/reference/cli.md"), "| Command |", "\n\n"), "\n| `");
+      words_after(between(text_of("docs/guides/operations.md"), "| Command |", "\n\n"), "\n| `");
 
   EXPECT_FALSE(offered.empty());
   EXPECT_EQ(listed, offered);

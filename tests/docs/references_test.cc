@@ -154,10 +154,10 @@ Names sources_under(const fs::path& folder) {
 
 TEST(References, ToMissingFilesAndSectionsAreDetected) {
   EXPECT_EQ(dead_references(
-                "docs/reference/cli.md",
-                "[a](#nowhere) [b](none.png) [c](docs/reference/cli.md) (FETCH.md 4) `txn/none` "
+                "docs/reference/c-api.md",
+                "[a](#nowhere) [b](none.png) [c](docs/reference/c-api.md) (FETCH.md 4) `txn/none` "
                 "oncelog/none.h, docs/internals/recovery.md#nowhere."),
-            (Names{"#nowhere", "none.png", "docs/reference/cli.md", "FETCH.md", "txn/none",
+            (Names{"#nowhere", "none.png", "docs/reference/c-api.md", "FETCH.md", "txn/none",
                    "oncelog/none.h", "docs/internals/recovery.md#nowhere"}));
 }
 
@@ -189,9 +189,9 @@ TEST(References, InPublicHeadersExist) {
 
 TEST(References, ToOutsideDocumentsAreDetected) {
   EXPECT_EQ(outside_citations(
-                "// See FETCH.md 4 (H-076), H-001/H-002 and docs/reference/cli.md#nowhere."),
-            (Names{"FETCH.md", "H-076", "H-001/H-002", "docs/reference/cli.md#nowhere"}));
-  EXPECT_EQ(outside_citations("// See README.md and docs/reference/cli.md. XXH-128, H-1, *.md"),
+                "// See FETCH.md 4 (H-076), H-001/H-002 and docs/reference/c-api.md#nowhere."),
+            (Names{"FETCH.md", "H-076", "H-001/H-002", "docs/reference/c-api.md#nowhere"}));
+  EXPECT_EQ(outside_citations("// See README.md and docs/reference/c-api.md. XXH-128, H-1, *.md"),
             Names{});
 }
 

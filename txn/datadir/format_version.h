@@ -1,5 +1,18 @@
 // The format version of a data directory, by which a release refuses the directories of later ones.
 //
+//   Operation                     Checks the version         Stores it
+//   `Store::open`                 before it changes anything after the journal's replay
+//   A store with `maintenance`    the same                   before the first append, or when it
+//                                                            closes after it has opened a log
+//   A repair                      the same                   after it has changed a log
+//   A backup, restore or move     of source and destination  in the destination, before the copy
+//                                                            can be opened
+//   A reader                      yes                        no
+//
+// Until the version is stored, a store still ends transactions, commits offsets and frees space. An
+// offline tool can need every free block, so it does its work first. The settings and the sidecar
+// always have their present layout, because each has a version of its own.
+//
 // INVARIANTS  The version is durable before the directory gets a client's or a leader's batch, or a
 // file that a release without this version would misread. A full disk postpones it, and so does an
 // offline tool. So the writer of a new layout must check `is_stored`, unless such a release refuses

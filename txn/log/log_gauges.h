@@ -22,7 +22,7 @@ struct LogGauges {
   std::int64_t producers = 0;
   std::uint64_t producers_evicted = 0;  ///< before they expired, since the last load
   std::int64_t open_txns = 0;
-  /// Last write time of the producer of the oldest open transaction; -1 if there is none.
+  /// When the oldest open transaction began; -1 if there is none.
   TimestampMs oldest_txn_ms = kNoTimestamp;
   std::int64_t compaction_debt_bytes = 0;  ///< in segments that the next pass would clean
   bool is_damaged = false;                 ///< read-only because durable data is corrupt

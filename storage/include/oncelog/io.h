@@ -73,8 +73,10 @@ enum class IoBackend : std::uint8_t {
 
 struct SystemIoOptions {
   IoBackend backend = IoBackend::kAutomatic;
-  std::uint32_t ring_entries = 256;    ///< submission ring size per queue, 1..4096
-  std::uint32_t executor_threads = 2;  ///< background threads, 1..64
+  std::uint32_t ring_entries = 256;  ///< submission ring size per queue, 1..4096
+  /// Background threads of each shard, 1..64. A shard starts others on demand for rolls and saves
+  /// of the sidecar, and up to two that compare duplicates.
+  std::uint32_t executor_threads = 2;
   /// Syncs and writes that a queue runs concurrently, 1..1024. Each needs a thread, which is
   /// started on demand. Before Linux 5.15, io_uring ignores it and allows four per CPU.
   std::uint32_t sync_concurrency = 64;

@@ -55,7 +55,9 @@ struct RecordView {
 /// Bounds on the memory used for decoding, whatever a batch claims. Client and coordinator appends
 /// are held to the default counts, so their batches can be read with the defaults.
 struct DecompressLimits {
-  /// Decompressed size of one batch; kCorruptBatch beyond it.
+  /// Decompressed size of one batch. Beyond it the error is kCorruptBatch with the errno EMSGSIZE,
+  /// which distinguishes it from corruption. A zstd frame may have a window of up to 128 MiB, which
+  /// covers all levels up to 22.
   std::int64_t batch_bytes_max = 128LL << 20;
   /// Records of one batch that are decoded at once; kMessageTooLarge beyond it.
   std::int32_t records_max = 2'000'000;

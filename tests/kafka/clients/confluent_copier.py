@@ -23,7 +23,7 @@ def copy(consumer: Consumer, producer: Producer) -> None:
 
 def main(address: str, transactional_id: str) -> None:
     config = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 300}
-    config["metadata.recovery.strategy"] = "none"  # see docs/reference/broker.md#consumer-groups
+    config["metadata.recovery.strategy"] = "none"  # see docs/reference/broker.md#tested-clients
     while True:
         producer = Producer(config | {"transactional.id": transactional_id})
         consumer = Consumer(

@@ -184,7 +184,8 @@ TEST(JournalFormat, StoresANewSegmentAsKindThreeAndRefusesKindFour) {
   EXPECT_EQ(JournalEntryCursor(frame).next().error().code, ErrorCode::kDamaged);
 }
 
-// Assembled from the tables in docs/internals/journal.md, with the checksums of the xxHash library.
+// Assembled from the tables in docs/internals/recovery.md#journal-format, with the checksums of the
+// xxHash library.
 TEST_F(JournalFrames, OfFormatOneAreStillRead) {
   std::vector<std::byte> header = test::from_hex(
       "4f4e43454c4f474a 00000001 a9275b9398df2343 000000000000004d 0000000000000000 "

@@ -1,5 +1,5 @@
-// What the manual guarantees to a job that copies one topic: docs/reference/clients.md#positions
-// and docs/reference/configuration.md#listed-settings. It uses nothing of the library.
+// What the manual guarantees to a job that copies one topic: docs/guides/running-a-job.md#positions
+// and docs/reference/configuration.md#settings-passed-at-startup. It uses nothing of the library.
 //
 // A position here is a lower bound: the real one may also be past markers and aborted records.
 #pragma once

@@ -1,4 +1,4 @@
-// The resident memory of a replay on real files, against docs/internals/journal.md#replay.
+// The resident memory of a replay on real files, against docs/internals/recovery.md#replay.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

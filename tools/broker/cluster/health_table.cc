@@ -1,5 +1,5 @@
-// FORMAT  docs/internals/file-formats.md#a-members-files. An outdated entry only repeats a survey
-// or a repair.
+// FORMAT  docs/internals/file-formats.md#a-cluster-brokers-files. An outdated entry only repeats a
+// survey or a repair.
 #include "tools/broker/cluster/health_table.h"
 
 #include <algorithm>

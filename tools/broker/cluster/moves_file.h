@@ -1,6 +1,6 @@
 // The file `oncelog.moves`, which lists the replicas that are to be in its data directory.
 //
-// FORMAT  docs/internals/file-formats.md#a-members-files.
+// FORMAT  docs/internals/file-formats.md#a-cluster-brokers-files.
 // THREADS  any; calls block.
 #pragma once
 

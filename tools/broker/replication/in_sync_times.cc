@@ -1,5 +1,5 @@
-// FORMAT  docs/internals/file-formats.md#a-members-files. Entries that arrive during a write share
-// the next.
+// FORMAT  docs/internals/file-formats.md#a-cluster-brokers-files. Entries that arrive during a
+// write share the next.
 #include "tools/broker/replication/in_sync_times.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// FORMAT  docs/internals/file-formats.md#a-members-files.
+// FORMAT  docs/internals/file-formats.md#a-cluster-brokers-files.
 #include "tools/common/metadata/member_file.h"
 
 #include <optional>

@@ -43,7 +43,7 @@ struct Scenario {
   std::int64_t fault_phase_ms = 0;
   std::int64_t fault_interval_ms_max = 0;
   bool damages_files = false;  ///< the cluster then meets the conditions of
-                               ///< docs/reference/cluster.md#damaged-replicas
+                               ///< docs/guides/cluster.md#damaged-replicas
   std::string description;
 };
 

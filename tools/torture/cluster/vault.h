@@ -17,7 +17,7 @@ namespace oncelog::tools::broker::simulation {
 using ValuesByOffset = std::map<Offset, std::string>;
 
 /// One tiered partition on three brokers. It checks the two rules of
-/// docs/internals/tiered-storage.md: rule A while it waits, and rule B in `verify`.
+/// docs/guides/tiered-storage.md#the-two-rules: rule A while it waits, and rule B in `verify`.
 ///
 /// Each function that returns a bool returns false after a violation.
 class Vault {

@@ -26,7 +26,7 @@ struct TopicOptions {
   std::int32_t partitions = 1;
   /// The settings to change and store in every partition, by the names of `apply_config`. A value
   /// that is the same as at the last open does not replace one that keeps more records; see
-  /// docs/reference/configuration.md#listed-settings.
+  /// docs/reference/configuration.md#settings-passed-at-startup.
   std::map<std::string, std::string> config = {};
 };
 

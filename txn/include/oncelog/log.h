@@ -53,16 +53,19 @@ struct LeaderEpochEnd {
 /// A consistent snapshot of a log's offsets.
 struct LogOffsets {
   Offset log_start = 0;
+  /// The start of the oldest transaction with no marker below the high watermark, or else the high
+  /// watermark.
   Offset last_stable = 0;
   Offset high_watermark = 0;
-  Offset durable_end = 0;
-  Offset log_end = 0;  ///< end of written data, readable with Isolation::kLogEnd
+  Offset durable_end = 0;  ///< with Durability::kWritten, it can be below the high watermark
+  Offset log_end = 0;      ///< end of written data, readable with Isolation::kLogEnd
   /// The end for Isolation::kAcknowledged. Only `truncate` and `truncate_fully` lower it, whereas a
   /// full disk or a shortage discards the batches above it. With Durability::kDurable it also
   /// survives a power loss.
   Offset acknowledged_end = 0;
   /// The end for Isolation::kUnsynced, at or above `acknowledged_end`. With a shared journal it can
-  /// be above `log_end`.
+  /// be above `log_end`. Once the log has taken part in a single-flush commit, it equals
+  /// `acknowledged_end`, because a marker must not be copied before its decision is durable.
   Offset unsynced_end = 0;
   /// The first offset that is served from the disk. Those from `log_start` up to it are in the
   /// bucket.
@@ -194,6 +197,8 @@ class Log {
   /// A producer that the log does not know may start at any sequence. After this call, its higher
   /// sequences in that epoch fail with kOutOfOrderSequence, until it has stored a batch or two
   /// minutes have passed. The call has no effect for a known producer, or with a negative value.
+  /// The log keeps 16,384 such notes until it is closed. If it needs more, unknown producers
+  /// without a note get kBusy for two minutes, unless they start at sequence 0.
   void note_refusal(ProducerIdentity producer, Sequence sequence);
 
   /// Reads batches on the calling thread, without blocking appends. Below

@@ -85,8 +85,8 @@ struct StoreMetrics {
   RemoteCounts remote = {};
   /// Transactions that a `Producer` sent together with their decision, in one journal frame.
   std::uint64_t single_frame_commits = 0;
-  /// Journal frames that were written while their device counted as fast; see
-  /// docs/internals/journal.md#fast-devices.
+  /// Journal frames that were written while their device counted as fast, because its commits had
+  /// both a low latency and enough bandwidth. A light load may not show the bandwidth.
   std::uint64_t fast_device_frames = 0;
 
   /// The difference from `earlier`, an older snapshot of the same store.

@@ -71,6 +71,11 @@ using PreparedToken = ProducerIdentity;
 /// timeout. After a failed send inside a transaction, further sends and `commit` return that error
 /// until `abort`.
 ///
+/// A change of the system clock does not affect an open producer. Its transaction times out by the
+/// monotonic clock, and the timestamps that it chooses are exempt from
+/// message.timestamp.before.max.ms and message.timestamp.after.max.ms. Your own timestamps are
+/// checked against the system clock, and other transactions time out by it.
+///
 /// THREADS  one at a time. Calls block.
 ///
 /// Errors common to all functions:

@@ -254,7 +254,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// The long poll of a Fetch request: calls `done` once, as soon as one of the offsets is readable
   /// at `isolation`, after `timeout_ms` (negative: never), or when the ticket is cancelled. It also
   /// ends with the first error of any log, which `Error::path` names. Whatever the outcome, fetch
-  /// from all the logs afterwards. Does not block, and is allowed in a callback.
+  /// from all the logs afterwards. Does not block, and is allowed in a callback. Its cost is
+  /// proportional to its own positions, and hardly depends on the number of other waits.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: an offset is past its log's end, at the start or after a truncation.

@@ -17,7 +17,7 @@ func copyForever(address, transactionalID string) {
 			kgo.SeedBrokers(address), kgo.TransactionalID(transactionalID),
 			kgo.ConsumerGroup("copiers"), kgo.ConsumeTopics("input"), kgo.ServerSideBalancer(),
 			kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelInfo, nil)),
-			kgo.MetadataMaxAge(2*time.Second), // see docs/reference/broker.md#consumer-groups
+			kgo.MetadataMaxAge(2*time.Second), // see docs/reference/broker.md#tested-clients
 			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMinAge(300*time.Millisecond)))
 		log.Print(copyUntilError(context.Background(), session))
 		session.Close()

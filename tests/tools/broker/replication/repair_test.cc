@@ -1,4 +1,4 @@
-// The rules of docs/reference/cluster.md#damaged-replicas, on whole brokers in the simulator.
+// The rules of health_rules.h, on whole brokers in the simulator.
 #include <algorithm>
 #include <cerrno>
 #include <memory>

@@ -127,7 +127,7 @@ void check_committed_reads(Node& node, std::size_t log) {
   std::map<Offset, Error> errors = read_log(node.handle(log), reading);
   const std::vector<FileFault> faults = present_faults(node, log);
   // Fetches check the offsets of a compacted segment once; after that only a scrub finds one that
-  // moves within a gap (docs/reference/cluster.md#limits-of-repair).
+  // moves within a gap (docs/guides/cluster.md#limits-of-repair).
   if (node.known.options[log].cleanup_compact && check_shown(model, reading, outcomes) &&
       std::ranges::count(faults, FileFault::Kind::kBaseOffset, &FileFault::kind) > 0) {
     static_cast<void>(node.handle(log).scrub());

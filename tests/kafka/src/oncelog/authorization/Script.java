@@ -137,7 +137,7 @@ final class Script {
     return Outline.of(response);
   }
 
-  /** Fields that differ with or without an authorizer, as docs/reference/broker.md says. */
+  /** Fields that differ with or without an authorizer; see tools/broker/handlers. */
   private static void omitKnownDifferences(ApiMessage request, ApiMessage response) {
     if (request instanceof CreateTopicsRequestData create && create.validateOnly()
         && response instanceof CreateTopicsResponseData created) {

@@ -44,7 +44,7 @@ class RefusedProduceTest {
     compare(RefusedProduce.all());
   }
 
-  /** Applies the differences that docs/reference/broker.md lists. */
+  /** Applies the differences that tools/broker/handlers/records/handlers.h lists. */
   private static List<Errors> withListedDifferences(RefusedProduce one, List<Errors> ofKafka) {
     List<Errors> expected = new ArrayList<>(ofKafka);
     Errors first = ofKafka.get(0);

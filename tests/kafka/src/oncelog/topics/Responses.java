@@ -18,7 +18,7 @@ import org.apache.kafka.common.utils.Utils;
 final class Responses {
   /**
    * Links of Kafka's collections, broker identity, and differences listed in
-   * docs/reference/broker.md.
+   * the headers in tools/broker/handlers.
    */
   private static final Set<String> IGNORED = Set.of("next", "prev", "errorMessage",
       "batchIndexErrorMessage", "documentation", "port", "clusterId", "synonyms",
