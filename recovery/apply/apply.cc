@@ -498,9 +498,11 @@ Result<RecoveryPlanPtr> analyse_for_open(FileSystem& files, const std::string& d
   if (defers_sealed_checks) analysis.defer_sealed_checks();
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analysis.run());
   const RecoveryReport& report = plan->report;
-  if (report.verdict != Verdict::kDamage || !report.sidecar_used) return plan;
-  // Durable data is corrupt, and the segments that the sidecar covers were not read. Scan the whole
-  // log, so that one decision accounts for all corruption.
+  if (!report.sidecar_used) return plan;
+  if (report.verdict != Verdict::kDamage && !plan->sidecar.must_be_removed) return plan;
+  // The segments that the sidecar covers were not read. If durable data is corrupt, one decision
+  // must account for all corruption. If the sidecar is to be deleted, this is the last recovery
+  // that knows them to be durable, and can distinguish their corruption from a torn write.
   Analysis complete(files, directory, checkpointed, options, AnalysisMode::kRecover);
   complete.read_everything();
   return complete.run();

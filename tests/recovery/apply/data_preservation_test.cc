@@ -136,6 +136,40 @@ TEST(OffsetOverflow, AReadOnlyLoadFailsInsteadOfOmittingBatches) {
   EXPECT_EQ(log.error().offset, kFar);
 }
 
+// After the sidecar's offset, Kafka has left an offset overflow or a gap between segments. Either
+// makes recovery delete the sidecar, without which the first segment would seem to be torn.
+TEST(DataPreservation, CorruptionIsReportedBeforeTheSidecarThatProvesItIsDeleted) {
+  for (const bool overflows : {true, false}) {
+    for (const bool is_corrupt : {false, true}) {
+      SCOPED_TRACE(std::to_string(overflows) + " " + std::to_string(is_corrupt));
+      LogImage image;
+      const Placed first = image.add();
+      image.add();
+      image.roll();
+      image.add();
+      image.checkpoint(kWindow);
+      image.add();
+      image.skip_to(overflows ? kFar : 100);
+      if (!overflows) image.roll();
+      image.add();
+      image.add();
+      if (is_corrupt) flip(image.log(0), first.end - 2);
+      SimIo io(image.disk());
+      const std::string sidecar = LogImage::kDirectory + ('/' + std::string(kSidecarFile));
+
+      const auto log = recover_in_place(io, root_at(0, true));
+
+      ASSERT_EQ(log.ok(), !is_corrupt) << (log.ok() ? "" : to_string(log.error()));
+      EXPECT_EQ(io.disk().read_file(sidecar).ok(), is_corrupt);
+      if (is_corrupt) {
+        EXPECT_EQ(log.error().code, ErrorCode::kDamaged);
+      } else {
+        EXPECT_EQ(log->log_end, image.next_offset());
+      }
+    }
+  }
+}
+
 TEST(DataPreservation, ALastBatchWithACorruptFieldOutsideItsCrcIsCopied) {
   for (const std::int64_t byte : {0, 3, 7, 8, 11, 16}) {  // base offset, length, magic
     LogImage image;
