@@ -71,6 +71,8 @@ constexpr double kLateLap = 1.0 / 32;
 constexpr double kDelayingLap = 1.0 / 24;
 constexpr int kDelayingWritesMax = 4;
 constexpr int kStalledTicks = ticks_in_ms(150);
+/// An entry that outlives two whole periods is written and synced during the next one. So a record
+/// depends on the journal for at most three minutes.
 constexpr int kAgePeriodTicks = ticks_in_ms(45'000);
 /// The part of a period over which the writes of old tails are spread.
 constexpr double kAgeWriteTicks = ticks_in_ms(40'000);
@@ -199,13 +201,19 @@ bool TailScheduler::may_request() const {
          (requests_ < requests_max && requested_bytes_ < pace_.piece_bytes());
 }
 
-/// A piece of any size delays one commit of a lone caller. So its small buffers that are due wait
-/// until they add up to a burst, unless something waits for them or 1/16 of all are due. Their
-/// bytes are estimated: the due buffers are the oldest, which have about twice the mean size.
-bool TailScheduler::awaits_burst() const {
-  if (!writes_bursts() || !pace_.has_lone_caller()) return false;
-  if (is_urgent() || !large_.empty() || !is_written_before(write_before_)) return false;
+/// During bursts, small buffers that are due may wait, unless something waits for them.
+///
+/// With many callers, they wait for one frame if the previous frame was followed by writes, because
+/// waking the writing thread costs as much as a write.
+///
+/// A piece of any size delays one commit of a lone caller. So its buffers wait until they add up to
+/// a burst, or 1/16 of all are due. Their bytes are estimated: the due buffers are the oldest,
+/// which have about twice the mean size.
+bool TailScheduler::awaits_burst(std::uint64_t durable_frame) const {
+  if (!writes_bursts() || is_urgent() || !large_.empty() || !is_written_before(write_before_))
+    return false;
   const double part = writes_due_ / static_cast<double>(tails_.size() + 1);
+  if (!pace_.has_lone_caller()) return part < kLateLap && durable_frame == last_request_frame_ + 1;
   return part < 2 * kLateLap &&
          2 * part * static_cast<double>(memory_bytes_) < static_cast<double>(pace_.piece_bytes());
 }
@@ -262,10 +270,11 @@ void TailScheduler::run(std::uint64_t durable_frame) {
   // An early write that is about to start will also be the one that is due.
   const bool has_due = writes_due_ >= 1 + std::floor(early_writes_) || !large_.empty() ||
                        is_memory_short() || !is_written_before(write_before_);
-  if (!has_due || awaits_burst()) return;
+  if (!has_due || awaits_burst(durable_frame)) return;
   while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;
+    last_request_frame_ = durable_frame;
     request_write(*log, false);
   }
 }

@@ -118,7 +118,7 @@ class TailScheduler {
   int delaying_writes() const;
   bool is_memory_short() const;
   bool may_request() const;
-  bool awaits_burst() const;
+  bool awaits_burst(std::uint64_t durable_frame) const;
   JournalLog* next_due(std::uint64_t durable_frame);
   JournalLog* next_early(std::uint64_t durable_frame) const;
   void request_write(JournalLog& log, bool is_early);
@@ -138,6 +138,7 @@ class TailScheduler {
   std::set<JournalLog::ByFrame> tails_;
   std::deque<JournalLog*> large_;
   std::uint64_t write_before_ = 0;
+  std::uint64_t last_request_frame_ = 0;  // the durable frame when a due write was last requested
   std::size_t requests_ = 0;
   std::int64_t requested_bytes_ = 0;
   std::int64_t writebacks_begun_ = 0;

@@ -188,6 +188,7 @@ target_link_libraries(oncelog_copy_tests PRIVATE oncelog_test_support oncelog_si
 oncelog_add_tests(oncelog_shard_tests unit
   shard/interrupted_deletion_test.cc
   shard/journal_identity_test.cc
+  shard/round_executor_test.cc
   shard/sharded_store_test.cc
   shard/sharded_threads_test.cc
   shard/stall_detector_test.cc

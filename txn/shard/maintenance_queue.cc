@@ -26,7 +26,10 @@ Executor& MaintenanceQueue::linked_executor() {
 }
 
 Executor& MaintenanceQueue::tail_executor() {
-  return start_once(tail_executor_, 1);
+  Executor& started = start_once(tail_executor_, 1);
+  if (!tail_executor_) return started;
+  if (!tail_rounds_) tail_rounds_.emplace(shard_, started);
+  return *tail_rounds_;
 }
 
 Executor& MaintenanceQueue::writeback_executor() {

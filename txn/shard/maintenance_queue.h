@@ -8,8 +8,10 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "storage/io/thread_executor.h"
+#include "txn/shard/round_executor.h"
 #include "txn/shard/shard.h"
 
 namespace oncelog {
@@ -49,6 +51,7 @@ class MaintenanceQueue {
   std::unique_ptr<ThreadExecutor> executor_;
   std::unique_ptr<ThreadExecutor> flush_executor_;
   std::unique_ptr<ThreadExecutor> tail_executor_;
+  std::optional<RoundExecutor> tail_rounds_;  // in front of `tail_executor_`
   std::unique_ptr<ThreadExecutor> writeback_executor_;
   std::unique_ptr<ThreadExecutor> comparison_executor_;
   std::unique_ptr<ThreadExecutor> linked_executor_;
