@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include "oncelog/sim_io.h"
+#include "oncelog/sim.h"
 
 namespace oncelog::testing {
 namespace {
