@@ -110,7 +110,7 @@ class KilledExample : public ::testing::Test {
   TempDirectory temp_;
 };
 
-TEST_F(KilledExample, OfTheReadmeBillsEachOrderOnce) {
+TEST_F(KilledExample, OfTheJobGuideBillsEachOrderOnce) {
   int orders = 0;
   kill_repeatedly(ONCELOG_README_BILLING, {"invoices", 0},
                   [&](Store& store) { append(store, "orders", [&] { return padded(orders++); }); });

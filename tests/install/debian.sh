@@ -71,7 +71,7 @@ as_user /opt/tests/calls/check.sh /usr
 as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
   cmake --build build -- --quiet; build/consumer data; build/simulated; build/bucket'
 
-echo "== the README's job"
+echo "== the job guide's first example"
 # shellcheck disable=SC2016  # for the inner shell
 as_user bash -ec 'mkdir ~/job; cd ~/job; printf "tea\ncake\n" | oncelog produce data/orders-0
   g++ -std=c++20 /usr/share/doc/oncelog/docs/examples/billing.cc $(pkg-config --cflags --libs oncelog)
