@@ -15,7 +15,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A log is corrupt or has lost records"
-          runbook: docs/guides/operations.md#corrupt-segment
+          runbook: docs/guides/operations.md#what-to-do-after-a-loss
       - alert: OncelogDiskFailed
         expr: oncelog_directory_failed > 0
         for: 1m
