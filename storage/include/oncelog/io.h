@@ -91,7 +91,11 @@ struct SystemIoOptions {
 ///
 /// If root creates it, it refuses some of the symbolic links of other users; see
 /// docs/reference/library.md#running-as-root. A service's links to its directories on other disks
-/// work if the service owns those directories.
+/// work if the service owns those directories. That check takes more system calls to open, create
+/// or delete a file, most of all under a seccomp filter. Other users do not pay for it.
+///
+/// The journal is flushed with `pwritev2` and RWF_DSYNC. A seccomp filter must allow that call, or
+/// fail it with EPERM or ENOSYS, and must not kill the process.
 ///
 /// Errors:
 /// - kInvalidArgument: an option or ONCELOG_IO is invalid.

@@ -350,7 +350,8 @@ class Log {
   /// uploaded segments, and rolls an idle segment so that it can be uploaded. It first confirms
   /// their objects; if the bucket fails or takes 5 s, it keeps them and reports kRemoteFailed.
   /// If the segments have the only copy of a producer's state, it first saves that, and fails with
-  /// any error of the save except kDiskFull.
+  /// any error of the save except kDiskFull. The save takes up to three more syncs, and writes the
+  /// sidecar, whose size grows with the number of producers.
   Result<std::size_t> apply_retention();
 
   /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and

@@ -79,7 +79,8 @@ struct LogOptions {
   /// commits cheaper. Use kUnlimited (never) on copy-on-write file systems.
   std::int64_t zero_ahead_commits = 64;
   /// The memory for queued appends, >= 4096. Each counts with its batch and 512 bytes. Beyond it,
-  /// a blocking append waits, and one with a callback fails with kBusy.
+  /// a blocking append waits, and one with a callback fails with kBusy. `oncelog serve` stores no
+  /// limit unless the topic sets one.
   std::int64_t queue_bytes_max = 64 << 20;
   /// Maximum decompressed size of one batch in append validation, >= 1.
   std::int64_t decompressed_bytes_max = 128LL << 20;

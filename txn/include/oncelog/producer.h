@@ -168,6 +168,9 @@ class Producer {
   /// - It has at most 128 KiB of batches, including their headers, and no record with a callback.
   /// - Nothing was sent yet by `flush`, `send_offsets` or a full batch. `begin_with` sends nothing.
   ///
+  /// Such a transaction has no Ongoing record in __transaction_state. A reader of that topic can
+  /// therefore see a PrepareCommit directly after a completed transaction.
+  ///
   /// Errors:
   /// - kInvalidTxnState: no transaction is open.
   /// - kConcurrentTransactions: the outcome is decided, but a marker could not be written within

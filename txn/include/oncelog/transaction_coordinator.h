@@ -58,7 +58,7 @@ struct CoordinatorOptions {
 struct InitProducer {
   /// 1 to 32,767 bytes of UTF-8. Unset: an idempotent producer, for which no state is stored.
   std::optional<std::string> transactional_id = {};
-  std::int32_t timeout_ms = 60'000;  ///< after which an open transaction is aborted
+  std::int32_t timeout_ms = 60'000;  ///< after which an open transaction is aborted; 2^31-1: never
   /// The caller's identity when it recovers from an error. The call is fenced if another producer
   /// has taken the transactional id since. {-1, -1}, which a new producer sends, is the same as
   /// unset.
