@@ -162,3 +162,15 @@ class IntendedTest(unittest.TestCase):
     def test_a_quotation_from_an_earlier_release_does_not_count(self) -> None:
         new, old = (Rule(text, "", lambda _: True) for text in ("new", "old"))
         self.assertEqual(uncited([new, old], "## 0.2\n* new\n## 0.1\n* old", "0.1"), [old])
+
+    def test_a_step_or_loss_counts_only_if_the_previous_release_had_it(self) -> None:
+        rules = [Rule("quoted", "", lambda _: True)]
+        for form in ("* **{}:** quoted", "| {} | quoted |", "| 0.1.4 to {} | quoted | 0.1.10 |"):
+            for version, expected in (("0.1.10", []), ("0.1.9", rules)):
+                changelog = "## 0.2.0\n## Upgrading\n" + form.format(version)
+                self.assertEqual(uncited(rules, changelog, "0.1.10"), expected, changelog)
+
+    def test_a_line_without_a_release_does_not_count(self) -> None:
+        rules = [Rule("quoted", "", lambda _: True)]
+        changelog = "quoted\n## 0.2.0\n## Upgrading\n* quoted since 0.1.9"
+        self.assertEqual(uncited(rules, changelog, "0.1.9"), rules)
