@@ -67,7 +67,7 @@ void add_remote_restore(Command& parent) {
       "Creates every tiered topic with its id and settings; the records stay in the\n"
       "bucket. Anything that was not uploaded is lost, as are group offsets and ACLs.\n"
       "If a .snapshot object is corrupt, the producers are rebuilt from the batches.\n"
-      "The old node must be stopped for good, because this fences it from the bucket.\n"
+      "The old node must be stopped for good, because this takes over its bucket.\n"
       "It first watches the heartbeat for up to 32 s, and refuses if a broker renews it.\n"
       "After an interruption, run the command again.",
       "oncelog remote restore /var/lib/oncelog/data --url s3://history/prod");
