@@ -71,6 +71,7 @@ struct SegmentFileScanner::State {
   int batches_past_selection = 0;
   std::int64_t skipped_bytes = 0;
   Offset end_without_gap = kUnlimited;  // of the last batch, had no gap preceded it
+  Offset searched_from = kUnlimited;    // the lowest offset that a search for a batch accepts
 };
 
 Result<SegmentFileScanner> SegmentFileScanner::open(FileSystem& files, const PartitionFile& segment,
@@ -152,8 +153,11 @@ std::optional<InvalidBytes> SegmentFileScanner::invalid() const {
 
 Result<std::int64_t> SegmentFileScanner::skip_invalid() {
   State& state = *state_;
-  const std::optional<InvalidBatch> invalid_batch = state.invalid_batch();
+  std::optional<InvalidBatch> invalid_batch = state.invalid_batch();
   if (!invalid_batch) return state.scanner->position();
+  // A batch after the first invalid one may have come from a record's value, with any offset.
+  state.searched_from = std::min(state.searched_from, invalid_batch->expected_offset);
+  invalid_batch->expected_offset = state.searched_from;
   ScanOptions& options = state.options;
   options.end = state.scanner->end();
   const OpenSegment segment{options.segment_base, state.file, options.end};

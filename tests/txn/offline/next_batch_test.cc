@@ -106,6 +106,15 @@ TEST(NextBatch, MayBeFollowedByMoreCorruption) {
     EXPECT_EQ(valid_offsets_in(invalid + rest), (Offsets{1, 3}));
 }
 
+// Without the outer batch's header, nothing shows that the batch in its value is not the log's.
+TEST(NextBatch, IsFoundAfterABatchFromAValueWithAHigherOffset) {
+  std::string headless = stored_batch(1, std::string(100, 'v') + stored_batch(900'000) + "end");
+  headless.replace(0, kBatchHeaderBytes, kBatchHeaderBytes, '\0');
+
+  EXPECT_EQ(valid_offsets_in(stored_batch(0) + headless + stored_batch(2) + stored_batch(3)),
+            (Offsets{0, 900'000, 2, 3}));
+}
+
 TEST(NextBatch, IsFoundWithinARaisedLength) {
   const std::string first = stored_batch(0);
   const std::string rest = stored_batch(1) + stored_batch(2);
