@@ -25,6 +25,8 @@ class PartitionFollower {
   Result<PartitionInspector> poll();
   /// Makes the next `poll` load the partition again.
   void reset() { loaded_.reset(); }
+  /// Whether the last `poll` loaded the partition, so that earlier batches may have changed.
+  bool has_reloaded() const { return has_reloaded_; }
   /// The log of the last `poll`. Null if that failed.
   const OfflineLog* loaded() const { return loaded_.get(); }
 
@@ -38,6 +40,7 @@ class PartitionFollower {
   std::shared_ptr<OfflineLog> loaded_;
   std::shared_ptr<KnownEntries> known_;    // set while `loaded_` is
   std::shared_ptr<SidecarWatch> sidecar_;  // likewise
+  bool has_reloaded_ = false;
 };
 
 }  // namespace oncelog

@@ -45,7 +45,8 @@ Result<PartitionInspector> PartitionFollower::poll() {
   // An error has left the log half updated. If it lasts, the new load reports it.
   const Result<bool> is_current =
       loaded_.use_count() == 1 ? load_appends(*loaded_) : Result<bool>(false);
-  if (!is_current.ok() || !*is_current) {
+  has_reloaded_ = !is_current.ok() || !*is_current;
+  if (has_reloaded_) {
     loaded_.reset();
     const std::optional<IndexedEntry> last_void = known_ ? known_->last_void : std::nullopt;
     known_ = std::make_shared<KnownEntries>();

@@ -148,6 +148,30 @@ TEST_F(OperatorHabits, FollowingStopsWhenTheTopicIsCreatedAgain) {
   EXPECT_TRUE(has(read_and_remove(at("errors")), "deleted and created again"));
 }
 
+// The notice of the open transaction shows that the follower has read up to it.
+TEST_F(OperatorHabits, FollowingStopsWhenARecordBeforeItsPositionIsReplaced) {
+  put("new", batches(0, 1) + batch({.base_offset = 1}, "new") + batches(2, 5));
+  put("compacted", batches(0, 1) + batches(3, 6));
+  for (const auto& [from, replacement] :
+       {std::pair{"earliest", "new"}, {"latest", "new"}, {"latest", "compacted"}}) {
+    put(file_of("d/t-0", 0), batches(0, 2) + in_transaction({7, 0}, 2));
+    put("follow.sh", text(R"(
+      cd {}
+      timeout 60 {} consume d/t-0 --follow --offsets --max 3 --from {} 2>&1 >records |
+        (read -r; cp {} next; mv next {}; cat >errors)
+      exit ${{PIPESTATUS[0]}})",
+                          at(""), ONCELOG_PROGRAM, from, replacement, file_of("d/t-0", 0)));
+    const bool is_replaced = replacement == std::string("new");
+
+    // NOLINTNEXTLINE(concurrency-mt-unsafe)
+    EXPECT_EQ(WEXITSTATUS(std::system(("bash " + at("follow.sh")).c_str())), is_replaced ? 2 : 0);
+
+    EXPECT_EQ(has(read_and_remove(at("errors")), "another record at offset 1"), is_replaced)
+        << from;
+    EXPECT_EQ(has(read_and_remove(at("records")), "3\t"), !is_replaced) << from;
+  }
+}
+
 // The notice of the open transaction shows that the follower has chosen its start.
 TEST_F(OperatorHabits, FollowingKeepsItsStartWhenACachedBatchWasReplaced) {
   const std::string open = batches(0, 1) + in_transaction({7, 0}, 1);

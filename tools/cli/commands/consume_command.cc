@@ -23,6 +23,7 @@
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/metadata/topic_file.h"
+#include "tools/common/partition/last_record.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
 #include "tools/common/partition/record_json.h"
@@ -131,7 +132,17 @@ Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments
 struct ConsumePosition {
   Offset next = kNoOffset;
   std::int64_t records = 0;
+  std::optional<LastRecord> last;  ///< only with --follow, once the start is known
 };
+
+/// For --follow, after each load: fails if the records before the position have changed.
+Status check_position(const PartitionInspector& reader, ConsumePosition& progress) {
+  if (progress.last) return progress.last->check(reader);
+  LastRecord last;
+  ONCELOG_TRY(last.remember_before(reader, progress.next));
+  progress.last = last;
+  return {};
+}
 
 /// Prints what there is from `progress.next` on. True when --max is reached, or nobody reads on.
 Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments& options,
@@ -144,6 +155,7 @@ Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments&
   const auto next =
       reader.read({progress.next, options.isolation()}, [&](const RecordView& record) {
         printer.print(record);
+        if (progress.last) progress.last->remember(record);
         if (record.value) meter.advance(std::ssize(*record.value));
         ++progress.records;
         progress.next = record.offset + 1;
@@ -250,12 +262,15 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (*start <= reader->offsets().log_start) RemotePart::read(files, *reader).warn();
     }
     loading.reset();
-    const auto done = print_new(*reader, options, progress, printer, meter);
+    const Status unchanged =
+        options.follow && follower.has_reloaded() ? check_position(*reader, progress) : Status();
+    const auto done = unchanged.ok() ? print_new(*reader, options, progress, printer, meter)
+                                     : Result<bool>(unchanged.error());
     if (!done.ok()) {
       const bool deleted = done.error().code == ErrorCode::kNotFound;
       if (!deleted || ++reopened > kReopensMax) return fail(done.error());
       // Its writer deleted a segment meanwhile: on with what is there now.
-      if (progress.records == 0 && !is_start_fixed) progress.next = kNoOffset;
+      if (progress.records == 0 && !is_start_fixed) progress = {};
       follower.reset();
       continue;
     }
@@ -305,8 +320,8 @@ void add_consume(Cli& cli) {
           "UTF-8, and `produce --input-format json` reads it back.\n"
           "\n"
           "If it stops before the log end, it says so on stderr. --follow reports an open\n"
-          "transaction after waiting for two seconds, and fails if the topic id changes,\n"
-          "because a topic that is created again restarts its offsets. --last counts only\n"
+          "transaction after waiting for two seconds. It fails if the topic id changes, or\n"
+          "if a truncation has replaced the last record that it read. --last counts only\n"
           "the records that match the other options. Record bytes are printed unescaped.\n"
           "A record takes about its size in memory, or two to four times that with --json,\n"
           "in addition to its compressed batch.\n"
