@@ -191,7 +191,7 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options,
   ONCELOG_TRY_ASSIGN(const auto found,
                      core->directories_.open(*core->shards_, core->shared_sync_, startup));
   core->registry_.add(found);
-  core->may_have_lost_logs_ = !core->lost_logs().empty();
+  core->lost_at_start_ = core->lost_logs();
   if (core->directories_.has_bar()) core->remote_.bucket_run().inherit_bar();
   if (options.background) core->set_ticks();
   ONCELOG_TRY(core->shards_->start());
@@ -358,14 +358,16 @@ std::vector<TopicPartition> StoreCore::closed_logs() const {
 }
 
 Result<std::int32_t> StoreCore::partition_count(std::string_view topic) const {
-  Result<std::int32_t> count = registry_.partition_count(topic);
-  if (may_have_lost_logs_)
-    ONCELOG_TRY(directories_.check_not_lost({std::string(topic), count.ok() ? *count : 0}));
-  return count;
+  ONCELOG_ASSERT(lost_at_start_.has_value());
+  for (const TopicPartition& name :
+       std::ranges::equal_range(*lost_at_start_, topic, {}, &TopicPartition::topic)) {
+    if (!registry_.describe(name).may_exist()) ONCELOG_TRY(directories_.check_not_lost(name));
+  }
+  return registry_.partition_count(topic);
 }
 
 std::vector<TopicPartition> StoreCore::lost_logs() const {
-  if (!may_have_lost_logs_) return {};
+  if (lost_at_start_ && lost_at_start_->empty()) return {};
   std::set<TopicPartition> lost;
   for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
     for (const TopicPartition& name : data_dir->logs_with_records()) {

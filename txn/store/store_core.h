@@ -114,7 +114,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
                                       LogOpener::Mode mode);
   using Presence = LogRegistry::Presence;
   Presence find(const TopicPartition& name) const { return registry_.find(name); }
-  /// kNotFound if the topic does not exist, and kDamaged if it has lost its highest partition.
+  /// kNotFound if the topic does not exist, and kDamaged if it has lost a partition.
   Result<std::int32_t> partition_count(std::string_view topic) const;
   /// The logs that have had records and have lost their directories.
   std::vector<TopicPartition> lost_logs() const;
@@ -165,7 +165,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
                       std::bind_front(&StoreCore::delete_logs, this)};
   RemoteServices remote_;
   LogRegistry registry_;
-  bool may_have_lost_logs_ = true;  // only the startup can find a directory missing
+  /// Set once, because only the startup can find a directory missing.
+  std::optional<std::vector<TopicPartition>> lost_at_start_;
   StoreClients clients_;
   const LogOpener opener_;
   CallGate calls_;                          // the calls that use the directories

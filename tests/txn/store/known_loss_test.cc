@@ -171,6 +171,19 @@ TEST_F(KnownLoss, StopsOnlyAJobThatUsesTheLog) {
   EXPECT_OK(backend.close());
 }
 
+TEST_F(KnownLoss, OfAnyPartitionRefusesASubscriptionToItsTopic) {
+  for (const int partition : {0, 1, 2})
+    fill({"t", partition});
+  lose({"t", 1});
+  const Backend backend = open_backend({{"v"}}).value();
+
+  expect_refusal(Consumer::subscribe(backend, {"t"}).status());
+
+  ASSERT_OK(backend.store->delete_log({"t", 1}));
+  EXPECT_OK(Consumer::subscribe(backend, {"t"}));
+  EXPECT_OK(backend.close());
+}
+
 // The next startup would follow such a link, and empty whatever its target holds by then.
 TEST(DeletionMarker, IsNeverTheLinkOfTheDeletedLog) {
   namespace fs = std::filesystem;
