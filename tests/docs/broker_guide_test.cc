@@ -157,6 +157,17 @@ TEST_F(BrokerGuide, RestartCommitsNoUnreplicatedRecordOrOffset) {
   }
 }
 
+TEST_F(BrokerGuide, StartsWithoutTheDirectoryOfAReplica) {
+  commit_alone("ab");
+  ASSERT_OK(cluster_.stop_all());
+  std::filesystem::remove_all(temp_.path("0/" + to_string(orders_)));
+
+  ASSERT_OK(start(0));
+
+  EXPECT_FALSE(broker(0).store->find_log(orders_).ok());
+  EXPECT_OK(broker(0).store->find_log(offsets_));
+}
+
 TEST_F(BrokerGuide, RestartAppliesTheSettingsThatChangedMeanwhile) {
   ASSERT_OK(start(0, {{"segment.ms", "5000"}}));
 

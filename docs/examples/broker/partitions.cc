@@ -14,7 +14,11 @@ Status open_replicas(oncelog::Store& store, const std::map<std::string, TopicCon
     if (topics.contains(log.name.topic))
       ONCELOG_TRY(apply_config(options[log.name], topics.at(log.name.topic)));
   }
-  const auto options_of = [&](const TopicPartition& name) { return options.at(name); };
+  // The store also asks about a log whose directory is missing, and omits it if it is a replica.
+  const oncelog::LogOptions replica{.visibility = oncelog::Visibility::kEmbedder};
+  const auto options_of = [&](const TopicPartition& name) {
+    return options.contains(name) ? options.at(name) : replica;
+  };
   for (const oncelog::OpenOutcome& opened : store.open_logs(options_of)) {
     ONCELOG_TRY_ASSIGN(const LogPtr log, opened.log);
     ONCELOG_TRY(log->resign_leadership());  // refuses producers until it is elected

@@ -211,7 +211,8 @@ class Store : public std::enable_shared_from_this<Store> {
   Result<LogOptions> stored_options(const TopicPartition& name);
   /// Concurrently opens all logs that exist and are not open. A null `options_of` selects the
   /// stored settings of each; otherwise its result replaces them. A log that has lost its directory
-  /// has an outcome too, unless it is a replica.
+  /// has an outcome too, unless it is a replica. To learn that, this calls `options_of` for it,
+  /// although `logs` omits it.
   ///
   /// Errors, for each log:
   /// - those of `open_log`.
