@@ -27,6 +27,9 @@ class PartitionFollower {
   void reset() { loaded_.reset(); }
   /// Whether the last `poll` loaded the partition, so that earlier batches may have changed.
   bool has_reloaded() const { return has_reloaded_; }
+  /// Whether a control batch has this offset. Errors: those of `PartitionInspector::read`.
+  /// REQUIRES: the last `poll` succeeded.
+  Result<bool> has_marker_at(Offset offset) const;
   /// The log of the last `poll`. Null if that failed.
   const OfflineLog* loaded() const { return loaded_.get(); }
 

@@ -14,6 +14,7 @@
 #include "recovery/inspect/sidecar_watch.h"
 #include "storage/segment/file_names.h"
 #include "txn/offline/offline_load.h"
+#include "txn/offline/offline_reader.h"
 
 namespace oncelog {
 namespace {
@@ -55,6 +56,16 @@ Result<PartitionInspector> PartitionFollower::poll() {
     ONCELOG_TRY_ASSIGN(loaded_, load_offline_log(files_, path_, options_));
   }
   return PartitionInspector(loaded_->view.files(), loaded_);
+}
+
+Result<bool> PartitionFollower::has_marker_at(Offset offset) const {
+  bool is_marker = false;
+  OfflineReader reader(loaded_->view.files(), *loaded_, Isolation::kLogEnd);
+  ONCELOG_TRY(reader.scan(offset, offset + 1, [&is_marker](const SourceBatch& batch) {
+    is_marker = batch.header.is_control();
+    return Result<bool>(false);
+  }));
+  return is_marker;
 }
 
 /// As `find_partition`, which would read the sidecar with all its index entries each time. False

@@ -151,9 +151,12 @@ TEST_F(OperatorHabits, FollowingStopsWhenTheTopicIsCreatedAgain) {
 // The notice of the open transaction shows that the follower has read up to it.
 TEST_F(OperatorHabits, FollowingStopsWhenARecordBeforeItsPositionIsReplaced) {
   put("new", batches(0, 1) + batch({.base_offset = 1}, "new") + batches(2, 5));
+  put("marker", batches(0, 1) + marker(7, 1, ControlType::kAbort) + batches(2, 5));
   put("compacted", batches(0, 1) + batches(3, 6));
-  for (const auto& [from, replacement] :
-       {std::pair{"earliest", "new"}, {"latest", "new"}, {"latest", "compacted"}}) {
+  for (const auto& [from, replacement] : {std::pair{"earliest", "new"},
+                                          {"latest", "new"},
+                                          {"latest", "marker"},
+                                          {"latest", "compacted"}}) {
     put(file_of("d/t-0", 0), batches(0, 2) + in_transaction({7, 0}, 2));
     put("follow.sh", text(R"(
       cd {}
@@ -161,7 +164,7 @@ TEST_F(OperatorHabits, FollowingStopsWhenARecordBeforeItsPositionIsReplaced) {
         (read -r; cp {} next; mv next {}; cat >errors)
       exit ${{PIPESTATUS[0]}})",
                           at(""), ONCELOG_PROGRAM, from, replacement, file_of("d/t-0", 0)));
-    const bool is_replaced = replacement == std::string("new");
+    const bool is_replaced = replacement != std::string("compacted");
 
     // NOLINTNEXTLINE(concurrency-mt-unsafe)
     EXPECT_EQ(WEXITSTATUS(std::system(("bash " + at("follow.sh")).c_str())), is_replaced ? 2 : 0);
@@ -170,6 +173,15 @@ TEST_F(OperatorHabits, FollowingStopsWhenARecordBeforeItsPositionIsReplaced) {
         << from;
     EXPECT_EQ(has(read_and_remove(at("records")), "3\t"), !is_replaced) << from;
   }
+}
+
+TEST_F(OperatorHabits, FollowingStartsAfterCorruptionThatItDoesNotNeedToRead) {
+  const std::string line = std::string(8000, 'v') + '\n';
+  put("lines", line + line + line + line);
+  output("produce --batch-records 1 <" + at("lines"), "d/t-0");
+  flip(file_of("d/t-0", 0), 12'000);
+
+  EXPECT_EQ(output("consume --follow --from 3 --max 1", "d/t-0"), line);
 }
 
 // The notice of the open transaction shows that the follower has chosen its start.

@@ -135,9 +135,11 @@ struct ConsumePosition {
   std::optional<LastRecord> last;  ///< only with --follow, once the start is known
 };
 
-/// For --follow, after each load: fails if the records before the position have changed.
-Status check_position(const PartitionInspector& reader, ConsumePosition& progress) {
-  if (progress.last) return progress.last->check(reader);
+/// For --follow: fails if the records before the position have changed.
+Status check_position(const PartitionFollower& follower, const PartitionInspector& reader,
+                      ConsumePosition& progress) {
+  if (!follower.has_reloaded()) return {};
+  if (progress.last) return progress.last->check(follower, reader);
   LastRecord last;
   ONCELOG_TRY(last.remember_before(reader, progress.next));
   progress.last = last;
@@ -263,7 +265,7 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
     }
     loading.reset();
     const Status unchanged =
-        options.follow && follower.has_reloaded() ? check_position(*reader, progress) : Status();
+        options.follow ? check_position(follower, *reader, progress) : Status();
     const auto done = unchanged.ok() ? print_new(*reader, options, progress, printer, meter)
                                      : Result<bool>(unchanged.error());
     if (!done.ok()) {

@@ -10,6 +10,7 @@
 #include "oncelog/inspect.h"
 
 #include "tools/common/text.h"
+#include "txn/internal/partition_follower.h"
 
 namespace oncelog::tools {
 
@@ -17,7 +18,7 @@ class LastRecord {
  public:
   void remember(const RecordView& record) { known_ = digest_of(record); }
 
-  /// For a reader that starts at `position`.
+  /// For a reader that starts at `position`, and so is not concerned with earlier corruption.
   Status remember_before(const PartitionInspector& reader, Offset position) {
     known_.reset();
     if (position <= reader.offsets().log_start || position > reader.offsets().log_end) return {};
@@ -25,16 +26,17 @@ class LastRecord {
       remember(record);
       return true;
     };
-    return reader.read({.isolation = Isolation::kLogEnd, .end = position, .last = 1}, visit)
-        .status();
+    const Result<Offset> read =
+        reader.read({.isolation = Isolation::kLogEnd, .end = position, .last = 1}, visit);
+    return read.ok() || read.error().code == ErrorCode::kDamaged ? Status() : read.status();
   }
 
   /// Fails if another record now has the offset. Compaction and retention may remove the record.
-  Status check(const PartitionInspector& reader) const {
+  Status check(const PartitionFollower& follower, const PartitionInspector& reader) const {
     const PartitionOffsets& offsets = reader.offsets();
     if (!known_ || known_->offset < offsets.log_start || known_->offset >= offsets.log_end)
       return {};
-    bool differs = false;
+    ONCELOG_TRY_ASSIGN(bool differs, follower.has_marker_at(known_->offset));
     ONCELOG_TRY(reader.read({known_->offset, Isolation::kLogEnd, known_->offset + 1},
                             [&](const RecordView& record) {
                               differs = digest_of(record) != known_;
