@@ -783,9 +783,11 @@ Status LogOpener::load(Opening& opening) const {
                                                        (wanted >= 0 && wanted <= recorded));
   const bool is_read_only = loaded.read_only;
   // The recovery from another crash should neither repeat a long scan, nor renew the same
-  // producers. After a failed sync, an appended start offset may be only in the page cache.
+  // producers. After a failed sync, an appended start offset may be only in the page cache. If the
+  // scan could not start at the sidecar's offset, the file's size and records are unknown.
   const bool has_appended_start =
-      loaded.is_start_from_sidecar && loaded.stored_sidecar.state_bytes > 0;
+      loaded.is_start_from_sidecar &&
+      (loaded.stored_sidecar.state_bytes > 0 || loaded.stored_sidecar.bytes == 0);
   const bool saves_scan =
       !is_read_only && (loaded.has_unsaved_times || has_appended_start ||
                         loaded.report.bytes_scanned >= kScannedBytesWorthSaving);

@@ -78,6 +78,15 @@ TEST(SimRun, AllowsForAReloadBetweenTheErrorsOfPipelinedAppends) {
   EXPECT_EQ(text_of(run_seeds(options).tally.failures), "");
 }
 
+// A lost .txnindex forces a full scan of a log whose start offset is only in its sidecar.
+TEST(SimRun, SavesAnAppendedStartOffsetInTheFirstRecoveryAfterAFullScan) {
+  SeedsOptions options;
+  options.last = options.first = 902580500;
+  options.workloads = Workloads::kLog;
+
+  EXPECT_EQ(text_of(run_seeds(options).tally.failures), "");
+}
+
 // A block of another log that brought a whole batch with it to where one began was served, and
 // called broken: but nothing in a batch says to which log it belongs (`torture sim`).
 TEST(DiskDamage, PutsNoWholeBatchOfAnotherLogWhereOneBegins) {
