@@ -192,6 +192,7 @@ TEST(DeletionMarker, IsNeverTheLinkOfTheDeletedLog) {
   const auto faults = std::make_shared<FaultPlan>();
   const StoreOptions options{.data_dirs = {root + "/a", root + "/b"},
                              .io = std::make_shared<FaultIo>(make_system_io().value(), faults),
+                             .background = false,  // or a tick could remove the log's entry in b
                              .reserve_bytes = 0};
   const TopicPartition name{"t", 0};
   std::shared_ptr<Store> store = Store::open(options).value();
