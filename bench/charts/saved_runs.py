@@ -80,7 +80,9 @@ def objects(source: dict[str, Any], key: str) -> list[dict[str, Any]]:
 
 
 def refuse_warnings(source: dict[str, Any]) -> None:
-    if warnings := source["warnings"]:
+    """A run repeats the warnings of its results, which `parse_many_logs` judges for each."""
+    repeated = tuple(text for result in source.get("results", []) for text in result["warnings"])
+    if warnings := [text for text in source["warnings"] if not text.endswith(repeated)]:
         raise InputError(f"the benchmark warned: {json.dumps(warnings)}")
 
 
