@@ -25,7 +25,7 @@ declare -A plans=(
   [bulk-8]="8 128000 16         600 8     600 8    600 8"
   [bulk-64]="64 16000 256       600 8     600 8    600 8"
   [small-1024]="1024 1024 256   960 40    256 15   64 3"
-  [small-10000]="10000 1024 256 1536 45   256 15   64 3"
+  [small-10000]="10000 1024 256 2560 45   256 15   64 3"
   [cold-read]="1024 1024 256    512 0     512 0    512 0")
 # The automatic journal of 10,000 logs grows to 2.6 GB. That growth and two wraps would not fit on
 # the modelled disk, which is in memory, so this row has a fixed journal.
