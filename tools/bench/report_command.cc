@@ -96,10 +96,10 @@ void add_bench_report(Command& bench) {
       .add("report",
            "Compare saved benchmark runs, and check limits on latency and rate.\n"
            "Reads files written with --save or --json. Ratios are to the first file. Runs with\n"
-           "the same label and different rates are plotted as a sweep.\n"
+           "the same label and different rates are plotted as a sweep. Warns if workloads differ.\n"
            "Limits apply to the median of the rounds at every rate. A factor such as 1.3x is\n"
            "relative to the first file, which is then not checked. Exits with 1 if a limit is\n"
-           "not met, and warns if the rounds differ too much for it, or the workloads differ.\n"
+           "not met, and warns if the rounds differ too much for it.\n"
            "The figures are p50, p90, p99, p99.9, p99.99 and max, in us, ms or s. max comes from\n"
            "all samples, as does a percentile for which a round has too few. An overloaded run\n"
            "fails every limit on latency. No limit applies to the bare device of --with-device.\n"

@@ -11,7 +11,6 @@
 #include "tests/support/temp_directory.h"
 #include "tests/tools/bench/steady_second.h"
 #include "tests/tools/run_program.h"
-#include "tools/bench/report/workload.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -80,33 +79,6 @@ TEST(BenchLimits, WarnIfTheRoundsDisagreeOrAreTooFew) {
   EXPECT_PRED2(mentions, limit_verdict("p50=1.3x", {noisy, run_with_rounds({200, 200})}),
                "too wide for the limit");
   EXPECT_PRED2(mentions, limit_verdict("p50=1s", {run_with_rounds({100})}), "is unknown");
-}
-
-LabelledReport run_saved_as(const std::string& members) {
-  LabelledReport run = run_with_rounds({100, 100});
-  run.report.workload = workload_of(parse_json('{' + members + '}').value());
-  return run;
-}
-
-TEST(BenchLimits, NameEveryOptionThatDiffersFromTheReference) {
-  const std::vector runs{
-      run_saved_as(R"("records": 100, "shards": 1, "options": {"client": "acks=1"})"),
-      run_saved_as(R"("runs": [{"records": 1, "shards": 1}])")};
-
-  EXPECT_EQ(limit_verdict("0.9x", runs),
-            "ok; the workload of run differs from that of run: --records is 1 instead of 100; the "
-            "client is unset instead of \"acks=1\"");
-  EXPECT_EQ(limit_verdict("90", runs), "ok");
-}
-
-TEST(BenchLimits, DoNotTakeFiguresOrPortsForOptions) {
-  const auto run = [](int number) {
-    return run_saved_as(text(R"("page_bytes": {0}, "options": {{"device I/O": "{0}",
-        "target serve": "at 127.0.0.1:{0}; commit: journal"}})",
-                             number));
-  };
-
-  EXPECT_EQ(limit_verdict("0.9x", {run(1), run(2)}), "ok");
 }
 
 TEST(BenchLimits, DoNotApplyToTheBareDevice) {

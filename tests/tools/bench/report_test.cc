@@ -11,6 +11,8 @@
 #include "tests/tools/bench/steady_second.h"
 #include "tools/bench/report/report_page.h"
 #include "tools/bench/report/saved_report.h"
+#include "tools/bench/report/workload.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -218,6 +220,37 @@ TEST(SavedBenchReport, OverlayKeepsEachRunsWarningsAndDifferingFacts) {
   EXPECT_EQ(both->environment.facts,
             (Facts{{"old: kernel", "Linux 6.1"}, {"new: kernel", "Linux 6.6"}}));
   EXPECT_EQ(warnings_of(*both), std::vector<std::string>{"new: not durable"});
+}
+
+Report report_saved_as(const std::string& members) {
+  Report report = small_report();
+  report.workload = workload_of(parse_json('{' + members + '}').value());
+  return report;
+}
+
+TEST(SavedBenchReport, OverlayNamesEveryOptionThatDiffersFromTheFirstRun) {
+  const Result<Report> both = overlay(
+      {{"old", report_saved_as(R"("records": 100, "shards": 1, "options": {"client": "acks=1"})")},
+       {"new", report_saved_as(R"("runs": [{"records": 1, "shards": 1}])")}});
+
+  ASSERT_OK(both);
+  EXPECT_EQ(warnings_of(*both),
+            std::vector<std::string>{
+                "the workload of new differs from that of old: --records is 1 instead of 100; the "
+                "client is unset instead of \"acks=1\""});
+}
+
+TEST(SavedBenchReport, OverlayDoesNotTakeFiguresOrPortsForOptions) {
+  const auto report = [](int number) {
+    return report_saved_as(text(R"("page_bytes": {0}, "options": {{"device I/O": "{0}",
+        "target serve": "at 127.0.0.1:{0}; commit: journal"}})",
+                                number));
+  };
+
+  const Result<Report> both = overlay({{"old", report(1)}, {"new", report(2)}});
+
+  ASSERT_OK(both);
+  EXPECT_EQ(warnings_of(*both), std::vector<std::string>{});
 }
 
 TEST(SavedBenchReport, OverlayRejectsRunsThatCannotBeDistinguished) {

@@ -8,7 +8,6 @@
 #include <span>
 #include <utility>
 
-#include "tools/bench/report/workload.h"
 #include "tools/bench/workloads/bare_device.h"
 #include "tools/common/text.h"
 
@@ -228,11 +227,6 @@ Result<LimitResults> check_limits(const std::vector<Limit>& limits,
   for (const LabelledReport& run : std::span(runs).subspan(has_reference ? 1 : 0)) {
     for (const Limit& limit : limits)
       ONCELOG_TRY(check_run(limit, run, runs.front(), results));
-    const std::string differences =
-        workload_differences(run.report.workload, runs.front().report.workload);
-    if (!has_reference || differences.empty()) continue;
-    results.warnings.push_back(text("the workload of {} differs from that of {}: {}", run.label,
-                                    runs.front().label, differences));
   }
   for (const Limit& limit : limits) {
     if (!seems_to_be_factor(limit, runs)) continue;

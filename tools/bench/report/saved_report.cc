@@ -285,6 +285,12 @@ Result<Report> overlay(const std::vector<LabelledReport>& runs) {
     }
     for (const std::string& warning : report.environment.warnings)
       all.environment.warnings.push_back(text("{}: {}", label, warning));
+    const std::string differences =
+        workload_differences(report.workload, runs.front().report.workload);
+    if (!differences.empty()) {
+      all.environment.warnings.push_back(text("the workload of {} differs from that of {}: {}",
+                                              label, runs.front().label, differences));
+    }
     if (!report.error.empty())
       all.error += text("{}{}: {}", all.error.empty() ? "" : "; ", label, report.error);
     Facts& own = options.emplace_back(report.options);

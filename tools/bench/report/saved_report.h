@@ -27,7 +27,8 @@ struct LabelledReport {
 };
 
 /// Combines reports. Series are renamed after their label, so runs with one label and different
-/// rates form a sweep. Facts that differ between the runs are listed for each.
+/// rates form a sweep. Facts that differ between the runs are listed for each, and a workload
+/// that differs from the first run's gets a warning.
 /// Errors:
 /// - kInvalidArgument: two series have the same name and rate.
 Result<Report> overlay(const std::vector<LabelledReport>& runs);
