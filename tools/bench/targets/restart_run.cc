@@ -87,7 +87,10 @@ Result<Outcome> measure_restart_round(const SlowDiskOptions& device, const Resta
   const StoreOptions store{.data_dirs = {disk->directory() + "/data"},
                            .driver = Driver::kCaller,
                            .commit = CommitStrategy::kSharedJournal};
-  ONCELOG_TRY_ASSIGN(StoreLogs logs, create_store_logs(store, work.logs));
+  StoreOptions first = store;
+  // After the power loss, each log would report that it cannot write to the disk.
+  if (work.step == RestartStep::kStartAfterPowerLoss) first.listener = [](const StoreEvent&) {};
+  ONCELOG_TRY_ASSIGN(StoreLogs logs, create_store_logs(first, work.logs));
   ONCELOG_TRY(fill_for_restart(work, logs, *disk));
   if (work.step == RestartStep::kClose)
     return time_on_disk(*disk, [&] { return logs.store->close(); });
