@@ -121,7 +121,7 @@ Report rate_engines_report(const std::vector<RateRow>& engines,
   std::vector<Series> series;
   series.reserve(engines.size());
   Table& table = report.tables.emplace_back();
-  table.push_back({"", "completed/s", "50 %, µs", "99 %, µs"});
+  table.push_back({"", "completed/s", "p50, µs", "p99, µs"});
   const double samples = static_cast<double>(times.rate * times.run_ms) / 1000;
   for (const RateRow& engine : engines) {
     table.push_back({engine.name + (fell_behind(engine, times) ? " (overloaded)" : ""),

@@ -281,7 +281,7 @@ bench::Report engines_report(const EngineComparison& result, const CompareArgume
   bench::Contest& contest = report.contests.emplace_back(bench::Contest{"", rate});
   bench::Table& table = report.tables.emplace_back();
   table.push_back({"", rate, "of " + result.engines.front().first});
-  if (!arguments.reads()) table.front().insert(table.front().end(), {"50 %, µs", "99 %, µs"});
+  if (!arguments.reads()) table.front().insert(table.front().end(), {"p50, µs", "p99, µs"});
   for (const auto& [name, figures] : result.engines) {
     contest.sides.push_back({name, role_of_engine(name), figures.sorted(&RunFigures::per_second)});
     table.push_back({name, figures.cell(&RunFigures::per_second, 0),

@@ -120,7 +120,7 @@ Report fetch_rows_report(const std::vector<FetchRow>& rows,
   for (const FetchKind kind : kFetchKinds)
     report.contests.push_back({fetch_name(kind) + " fetch", "p50 latency", true});
   Table& table = report.tables.emplace_back();
-  table.push_back({"", "50 %, µs", "99 %, µs", "bytes returned", "device bytes"});
+  table.push_back({"", "p50, µs", "p99, µs", "bytes returned", "device bytes"});
   for (const auto& [kind, engine, figures] : rows) {
     const double samples = figures.median_of(&RunFigures::per_second) *
                            static_cast<double>(comparison.work.run_ms) / 1000;

@@ -58,7 +58,7 @@ std::vector<std::string> settings(const Json& output) {
 
 void print_disk(const Json& output) {
   print_line("{:<22} {:>10} {:>10} {:>10} {:>10}", "durable write of 4 KiB", "write, µs",
-             "flush, µs", "50 %, µs", "99 %, µs");
+             "flush, µs", "p50, µs", "p99, µs");
   for (const Json& row : output["ways"].items()) {
     print_line("{:<10} {:<11} {:>9.1f} {:>9.1f} {:>9.1f} {:>9.1f}", row["layout"].as_string(),
                row["io"].as_string(), bench::number_in(row, "write_us"),
