@@ -60,7 +60,7 @@ broker_restarts() {
 case $row in
   produce-1) with_environment brokers run '1 partition' ;;
   produce-64) with_environment brokers run '64 partitions' ;;
-  transactions) with_environment brokers run transactions 60 ;;
+  transactions) with_environment brokers run transactions 120 ;;
   backlog) with_environment brokers backlog "" ;;
   broker-restart) with_environment broker_restarts ;;
   job-500) job 8000 --records 500 ;;

@@ -13,9 +13,19 @@ class WarmUpTest {
 
   @Test
   void lastsUntilTheRateHasStoppedRising() throws Exception {
-    assertTrue(WarmUp.untilSteady("plateau", () -> (double) Math.min(runs.incrementAndGet(), 20)));
+    assertTrue(WarmUp.untilSteady("plateau", () -> 1e4 * Math.min(runs.incrementAndGet(), 20)));
 
     assertEquals(37, runs.get());
+  }
+
+  @Test
+  void continuesAtASteadyRateUntilEnoughOperationsHaveRun() throws Exception {
+    assertTrue(WarmUp.untilSteady("slow", () -> {
+      runs.incrementAndGet();
+      return 500.0;
+    }));
+
+    assertEquals(60, runs.get());
   }
 
   @Test

@@ -9,6 +9,9 @@ public final class WarmUp {
   private static final int RUNS_MIN = 15;
   private static final int RUNS_MAX = 90;
   private static final double GAIN_MAX = 1.03;
+  // The JIT compiler optimizes a method only after thousands of calls. A slow workload takes so
+  // long to make them that its rate can seem steady before. Each run lasts about a second.
+  private static final double RATE_SUM_MIN = 30_000;
 
   private WarmUp() {}
 
@@ -17,12 +20,21 @@ public final class WarmUp {
    * noisy machine, and reports that on standard error.
    */
   public static boolean untilSteady(String name, Callable<Double> run) throws Exception {
-    return within((int) Env.number("ONCELOG_WARM_UP_RUNS", RUNS_MAX), name, run);
+    int runsMax = (int) Env.number("ONCELOG_WARM_UP_RUNS", RUNS_MAX);
+    List<Double> rates = new ArrayList<>();
+    for (double sum = 0; sum < RATE_SUM_MIN && rates.size() < runsMax; sum += rates.getLast()) {
+      rates.add(run.call());
+    }
+    return continueUntilSteady(rates, runsMax, name, run);
   }
 
-  /** The same, but stops after {@code runsMax} runs. */
+  /** The same for a rate in other units than operations, with at most {@code runsMax} runs. */
   public static boolean within(int runsMax, String name, Callable<Double> run) throws Exception {
-    List<Double> rates = new ArrayList<>();
+    return continueUntilSteady(new ArrayList<>(), runsMax, name, run);
+  }
+
+  private static boolean continueUntilSteady(List<Double> rates, int runsMax, String name,
+      Callable<Double> run) throws Exception {
     while (!isSteady(rates)) {
       if (rates.size() >= runsMax) {
         System.err.printf("%s: not steady after %d runs: %s%n", name, runsMax,
