@@ -54,6 +54,15 @@ glyphs_of() { sed -n "/<!-- $1 -->/,/<\/g>/p" first.svg; }
 "$here/chart.py" --results results --latency --output latency.svg
 for text in p99.9 'bare device' RocksDB; do grep -qF "$text" latency.svg; done
 
+# A cold read may warn about its appends, and the run repeats that warning.
+cp -r results warned
+jq -c 'if .results[0].engines[0].cold_ms then .results[0].warnings = ["short"] |
+  .warnings = ["8 logs: short"] else . end' results/cloud-volume/logs.jsonl \
+  >warned/cloud-volume/logs.jsonl
+grep -q short warned/cloud-volume/logs.jsonl
+"$here/chart.py" --results warned --output warned.svg
+cmp first.svg warned.svg
+
 refuses "job.jsonl:1: missing key 'records'" 'del(.records)' job.jsonl
 refuses "missing key 'per_second_range'" 'del(.engines[0].per_second_range)' job.jsonl
 refuses 'per_second_range is [2, 1]' '.engines[0].per_second_range = [2, 1]' job.jsonl
