@@ -104,8 +104,8 @@ struct RecoveryPlan {
   std::optional<Uuid> topic_id;
   bool write_topic_id = false;                             ///< set only by a repair
   std::map<Offset, std::vector<std::byte>> new_snapshots;  ///< encoded
-  bool requires_snapshots = false;  ///< a failed write of one is an error; set only by a repair
-  std::vector<Offset> snapshots;    ///< snapshots to keep
+  bool requires_snapshots = false;        ///< a failed write of one fails a repair or a backup
+  std::vector<Offset> snapshots;          ///< snapshots to keep
   std::vector<Offset> snapshot_removals;  ///< snapshots to remove
   /// Snapshots that can describe this log: those at a segment's base offset, and the highest other
   /// one if it is in or after the last segment, as a clean close leaves it. The rest are stray.

@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/fault_io.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/verify.h"
 
@@ -181,6 +182,32 @@ TEST(LogCopy, APowerLossLeavesAWholeBackupOrNone) {
     machine.open_backup();
     ASSERT_EQ(machine.offsets(), (Offsets{1, 2}));
     if (is_done) break;
+  }
+}
+
+// The second error of each pair can hit the removal of the file that the first one spoiled.
+TEST(LogCopy, ABackupThatSucceedsDespiteIoErrorsHasOnlyFinishedFiles) {
+  const std::string snapshot = "/t-0/00000000000000000002.snapshot";
+  for (std::int64_t nth = 1;; ++nth) {
+    SCOPED_TRACE(nth);
+    CopyMachine machine;
+    machine.append(5);
+    ASSERT_OK(machine.log->flush());
+    ASSERT_OK(machine.disk->remove_file("data" + snapshot));  // so that the backup rebuilds it
+    const auto faults = std::make_shared<FaultPlan>();
+    ASSERT_OK(faults->add({.on = FaultPoint::kChange, .nth = nth, .times = 2}));
+    FaultIo io(machine.io, faults);
+
+    const bool is_done = copy_partition_directory(io, "data/t-0", "backup").ok();
+
+    if (is_done) {
+      for (const std::string& path : machine.disk->paths())
+        EXPECT_FALSE(path.starts_with("backup/t-0/oncelog.tmp.")) << path;
+      EXPECT_OK(machine.disk->read_file("backup" + snapshot));
+    }
+    if (faults->hits() > 0) continue;
+    EXPECT_TRUE(is_done);
+    break;
   }
 }
 

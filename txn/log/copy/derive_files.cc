@@ -141,6 +141,7 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
                      analyse(files, directory, checkpoints_of_copy(source), options));
   ONCELOG_TRY(require_intact(*plan, source.files));
   ONCELOG_TRY(require_committed_records(files, *plan, source));
+  plan->requires_snapshots = true;
   ONCELOG_TRY_ASSIGN(LoadedLog log, apply(files, std::move(plan)));
   if (source.is_end_certain && log.log_end < source.log_end)
     ONCELOG_TRY(roll_to_source_end(files, log, source));
