@@ -207,6 +207,7 @@ TEST(LogCopy, ABackupThatSucceedsDespiteIoErrorsHasOnlyFinishedFiles) {
     }
     if (faults->hits() > 0) continue;
     EXPECT_TRUE(is_done);
+    EXPECT_GT(nth, 1);
     break;
   }
 }
