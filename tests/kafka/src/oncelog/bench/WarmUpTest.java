@@ -29,6 +29,16 @@ class WarmUpTest {
   }
 
   @Test
+  void isNotSteadyIfTheRunsEndBeforeEnoughOperations() throws Exception {
+    assertFalse(WarmUp.untilSteady("very slow", () -> {
+      runs.incrementAndGet();
+      return 100.0;
+    }));
+
+    assertEquals(90, runs.get());
+  }
+
+  @Test
   void endsAndReportsIfTheRateKeepsRising() throws Exception {
     assertFalse(WarmUp.untilSteady("slope", () -> (double) runs.incrementAndGet()));
 

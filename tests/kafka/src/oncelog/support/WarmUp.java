@@ -10,7 +10,7 @@ public final class WarmUp {
   private static final int RUNS_MAX = 90;
   private static final double GAIN_MAX = 1.03;
   // The JIT compiler optimizes a method only after thousands of calls. A slow workload takes so
-  // long to make them that its rate can seem steady before. Each run lasts about a second.
+  // long to make them that its rate can seem steady before. Each run lasts 1 to 2 s.
   private static final double RATE_SUM_MIN = 30_000;
 
   private WarmUp() {}
@@ -20,22 +20,18 @@ public final class WarmUp {
    * noisy machine, and reports that on standard error.
    */
   public static boolean untilSteady(String name, Callable<Double> run) throws Exception {
-    int runsMax = (int) Env.number("ONCELOG_WARM_UP_RUNS", RUNS_MAX);
-    List<Double> rates = new ArrayList<>();
-    for (double sum = 0; sum < RATE_SUM_MIN && rates.size() < runsMax; sum += rates.getLast()) {
-      rates.add(run.call());
-    }
-    return continueUntilSteady(rates, runsMax, name, run);
+    return repeat((int) Env.number("ONCELOG_WARM_UP_RUNS", RUNS_MAX), RATE_SUM_MIN, name, run);
   }
 
   /** The same for a rate in other units than operations, with at most {@code runsMax} runs. */
   public static boolean within(int runsMax, String name, Callable<Double> run) throws Exception {
-    return continueUntilSteady(new ArrayList<>(), runsMax, name, run);
+    return repeat(runsMax, 0, name, run);
   }
 
-  private static boolean continueUntilSteady(List<Double> rates, int runsMax, String name,
-      Callable<Double> run) throws Exception {
-    while (!isSteady(rates)) {
+  private static boolean repeat(int runsMax, double sumMin, String name, Callable<Double> run)
+      throws Exception {
+    List<Double> rates = new ArrayList<>();
+    for (double sum = 0; sum < sumMin || !isSteady(rates); sum += rates.getLast()) {
       if (rates.size() >= runsMax) {
         System.err.printf("%s: not steady after %d runs: %s%n", name, runsMax,
             rates.stream().map(Math::round).toList());
