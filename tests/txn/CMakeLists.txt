@@ -206,6 +206,7 @@ target_link_libraries(oncelog_catalog_tests PRIVATE oncelog_test_support oncelog
 oncelog_add_tests(oncelog_remote_tests unit
   remote/bucket_maintenance_test.cc
   remote/bucket_ownership_test.cc
+  remote/concurrent_expiry_test.cc
   remote/failed_switch_test.cc
   remote/file_object_store_test.cc
   remote/later_release_test.cc

@@ -74,6 +74,11 @@ Result<bool> RemoteCall::step(Garbage& garbage, bool awaits_deletions) const {
     return false;
   };
   Result<bool> has_more = run_step();
+  if (!has_more.ok()) {  // another replica's deletion only calls for a step on the new manifest
+    Result<bool> is_outdated =
+        shared.bucket().is_deleted_since(shared.stored().manifest, has_more.error());
+    if (!is_outdated.ok() || *is_outdated) has_more = std::move(is_outdated);
+  }
   garbage = remote.take_garbage();
   const Status previous = sync.end_step(has_more.status(), services_->io().clock().monotonic_ns());
   if (!has_more.ok()) ONCELOG_TRY(services_->check_usable());

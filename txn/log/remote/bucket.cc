@@ -137,6 +137,16 @@ Result<StoredManifest> Bucket::read_manifest() const {
   return stored;
 }
 
+Result<bool> Bucket::is_deleted_since(const RemoteManifest& known, const Error& error) const {
+  const auto has_object = [&](const RemoteSegment& segment) {
+    return error.path.starts_with(url_of(segment.name + '.'));
+  };
+  if (!is_missing_object(error) || std::ranges::none_of(known.segments, has_object)) return false;
+  ONCELOG_TRY_ASSIGN(const StoredManifest now, read_manifest());
+  return now.manifest.serial > known.serial &&
+         std::ranges::none_of(now.manifest.segments, has_object);
+}
+
 Status Bucket::write_manifest(const RemoteManifest& manifest, const std::string& version) const {
   const std::vector<std::byte> bytes = encode_manifest(manifest);
   const auto kind = version.empty() ? PutCondition::Kind::kAbsent : PutCondition::Kind::kVersion;

@@ -72,6 +72,9 @@ class Bucket {
   /// Reads the blocks from `first` up to `end` with one request, and reports each as it arrives.
   Status read_blocks(const RemoteSegment& segment, const BlockTable& table, std::size_t first,
                      std::size_t end, BlockPool& pool, const OnBlock& on_block) const;
+  /// Whether `error` is that of an object that `known` lists, and that a leader has deleted since,
+  /// as its retention does. For a missing object, this reads the manifest again.
+  Result<bool> is_deleted_since(const RemoteManifest& known, const Error& error) const;
   Status put(std::string_view name, const ObjectSource& source,
              const PutCondition& condition = {}) const;
   /// All objects whose names sort after `start_after`.

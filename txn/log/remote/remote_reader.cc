@@ -28,31 +28,27 @@ Result<const RemoteSegment*> RemoteReader::segment_of(Offset offset) const {
       .with_offset(offset);
 }
 
-/// An object is also missing if another leader's retention has deleted it.
-Error RemoteReader::explain(const Bucket& bucket, const RemoteSegment& segment, Error error) const {
-  if (is_missing_object(error)) {
-    const Result<StoredManifest> now = bucket.read_manifest();
-    if (!now.ok()) return now.error();
-    if (now->manifest.serial > manifest_->serial &&
-        std::ranges::count(now->manifest.segments, segment.name, &RemoteSegment::name) == 0) {
-      sync_->invalidate();
-      return make_error(ErrorCode::kRemoteUnavailable,
-                        "the segment was deleted after this replica read the manifest; retry")
-          .at(std::move(error.path));
-    }
+Error RemoteReader::explain(const Bucket& bucket, Error error) const {
+  const Result<bool> is_deleted = bucket.is_deleted_since(*manifest_, error);
+  if (!is_deleted.ok()) return is_deleted.error();
+  if (*is_deleted) {
+    sync_->invalidate();
+    return make_error(ErrorCode::kRemoteUnavailable,
+                      "the segment was deleted after this replica read the manifest; retry")
+        .at(std::move(error.path));
   }
   if (error.code == ErrorCode::kBusy) return services_.check_usable().error();  // it was stopped
   services_.report_download_failure(manifest_->log.name, error);
   return error;
 }
 
-/// The copy of this object keeps the manifest, and so `segment`, alive.
-void RemoteReader::download(std::function<Status(const Bucket&)> read, const RemoteSegment& segment,
+/// The copy of this object keeps the manifest, and so the segment that `read` uses, alive.
+void RemoteReader::download(std::function<Status(const Bucket&)> read,
                             const std::function<void(const Error&)>& fail) const {
-  const auto task = [self = *this, read = std::move(read), &segment, fail] {
+  const auto task = [self = *this, read = std::move(read), fail] {
     const Bucket bucket = self.services_.bucket(self.manifest_->log, self.services_.stop_token());
     if (Status status = read(bucket); !status.ok())
-      fail(self.explain(bucket, segment, std::move(status).error()));
+      fail(self.explain(bucket, std::move(status).error()));
   };
   if (const Status started = services_.run(RemoteServices::Pool::kDownloads, task); !started.ok())
     fail(started.error());
@@ -67,7 +63,7 @@ void RemoteReader::request_table(const RemoteSegment& segment, Waiter waiter) co
     cache.finish(key, ItemPtr(new RemoteCache::Item{std::move(table), {}}));
     return {};
   };
-  download(read, segment, [&cache, key](const Error& error) { cache.finish(key, error); });
+  download(read, [&cache, key](const Error& error) { cache.finish(key, error); });
 }
 
 void RemoteReader::request_block(const RemoteSegment& segment, const ItemPtr& table,
@@ -96,7 +92,7 @@ void RemoteReader::download_blocks(const RemoteSegment& segment, const ItemPtr& 
   const auto read = [&cache, &segment, table, first, end, on_block](const Bucket& bucket) {
     return bucket.read_blocks(segment, table->table, first, end, cache.pool(), on_block);
   };
-  download(read, segment, [self = *this, &segment, table, next, end](const Error& error) {
+  download(read, [self = *this, &segment, table, next, end](const Error& error) {
     // A wrong block says nothing about the later ones, so their readers try again.
     Error later = error;
     if (error.code == ErrorCode::kRemoteCorrupt && error.offset >= 0)

@@ -52,9 +52,9 @@ class RemoteReader {
                      std::size_t count_max, Waiter waiter) const;
   void download_blocks(const RemoteSegment& segment, const ItemPtr& table, std::size_t first,
                        std::size_t count_max) const;
-  void download(std::function<Status(const Bucket&)> read, const RemoteSegment& segment,
+  void download(std::function<Status(const Bucket&)> read,
                 const std::function<void(const Error&)>& fail) const;
-  Error explain(const Bucket& bucket, const RemoteSegment& segment, Error error) const;
+  Error explain(const Bucket& bucket, Error error) const;
   Result<ItemPtr> get(const RemoteCache::Key& key, DiskAccess& access,
                       const std::function<void(Waiter)>& request) const;
   Result<ItemPtr> get_table(const RemoteSegment& segment, DiskAccess& access) const;

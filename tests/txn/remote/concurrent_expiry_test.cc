@@ -1,0 +1,89 @@
+// A replica reads the bucket while its leader deletes the objects.
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/txn/remote/tiered_node.h"
+
+namespace oncelog::testing {
+namespace {
+
+LogOptions embedder_options() {
+  LogOptions options = tiered_options();
+  options.visibility = Visibility::kEmbedder;
+  return options;
+}
+
+/// The bucket has offsets 0 to 5, in three segments. The follower has those up to 2.
+struct TwoReplicas {
+  TwoReplicas() {
+    EXPECT_OK(leader.log->assign_leader_epoch(1));
+    leader.append_segments(3);
+    follower.follow(leader, 2);
+    follower.roll();
+    follower.follow(leader, 3);
+    EXPECT_OK(leader.log->set_high_watermark(6));
+    EXPECT_OK(leader.log->sync_remote());
+  }
+
+  /// The leader deletes the records below `start` just before the `nth` request from now.
+  void delete_before_request(int nth, Offset start) {
+    requests_left = nth;
+    bucket->on_request([this, start](const BucketRequest&) {
+      if (--requests_left == 0) {
+        EXPECT_OK(leader.log->delete_records(start));
+        EXPECT_OK(leader.log->sync_remote());
+      }
+      return BucketFault::kNone;
+    });
+  }
+
+  std::shared_ptr<SimBucket> bucket = std::make_shared<SimBucket>();
+  TieredNode leader{bucket, embedder_options()};
+  TieredNode follower{bucket, embedder_options()};
+  int requests_left = 0;
+};
+
+void race_with_deletion(Offset start, const std::function<void(Log&)>& call) {
+  for (int nth = 1;; ++nth) {
+    SCOPED_TRACE(nth);
+    TwoReplicas replicas;
+    replicas.delete_before_request(nth, start);
+
+    call(*replicas.follower.log);
+
+    EXPECT_EQ(replicas.follower.count_events(StoreEvent::Kind::kRemoteDiverged), 0U);
+    if (replicas.requests_left <= 0) continue;
+    EXPECT_GT(nth, 2);  // the call reads more than the manifest
+    break;
+  }
+}
+
+TEST(ConcurrentExpiry, ALaggingFollowerReportsNoCorruption) {
+  race_with_deletion(4, [](Log& log) { EXPECT_OK(log.sync_remote()); });
+}
+
+TEST(ConcurrentExpiry, AFollowerRestartsAtTheEndOfTheBucket) {
+  race_with_deletion(6, [](Log& log) {
+    EXPECT_OK(log.restart_from_remote(kNoLeaderEpoch));
+    EXPECT_EQ(log.offsets().log_end, 6);
+  });
+}
+
+TEST(ConcurrentExpiry, AMissingObjectThatIsStillListedIsCorruption) {
+  TwoReplicas replicas;
+  replicas.leader.tier();  // or it would upload its segment again
+  const std::string name = replicas.leader.log->remote_state().manifest->segments.front().name;
+  replicas.bucket->write(kTieredPrefix + name + ".blocks", std::nullopt);
+  replicas.delete_before_request(2, 1);  // a new manifest, with the same segments
+
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, replicas.follower.log->sync_remote());
+
+  EXPECT_EQ(replicas.follower.count_events(StoreEvent::Kind::kRemoteDiverged), 1U);
+}
+
+}  // namespace
+}  // namespace oncelog::testing
