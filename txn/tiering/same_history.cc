@@ -120,6 +120,8 @@ Result<LocalOnlyRecords> find_records_without_objects(const TierState& state,
   ONCELOG_TRY_ASSIGN(const ObjectListing listing, ObjectListing::read(bucket, manifest, start));
   const RemoteSegment* const incomplete = listing.first_incomplete(manifest, start);
   if (incomplete == nullptr) return LocalOnlyRecords();
+  ONCELOG_TRY(bucket.confirm_corruption(
+      manifest, bucket.missing(incomplete->name + std::string(kBatchesSuffix))));
   return LocalOnlyRecords{std::max(start, incomplete->base_offset), end,
                           LocalOnlyRecords::Cause::kUnreadable};
 }
@@ -144,10 +146,9 @@ Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierS
   const Offset first = std::max(
       {compared_end(*state.copy, manifest), state.local.local_start.offset, manifest.start});
   const Result<bool> is_same = has_same_batches(log, manifest, bucket, first, end);
-  constexpr std::array kLasting{ErrorCode::kRemoteCorrupt, ErrorCode::kDamaged,
-                                ErrorCode::kOffsetGap};
-  if (!is_same.ok() && std::ranges::count(kLasting, is_same.error().code) == 0)
-    return is_same.error();
+  constexpr std::array kLocalDamage{ErrorCode::kDamaged, ErrorCode::kOffsetGap};
+  if (!is_same.ok() && std::ranges::count(kLocalDamage, is_same.error().code) == 0)
+    ONCELOG_TRY(bucket.confirm_corruption(manifest, is_same.error()));
   if (!is_same.ok() || !*is_same)
     add_from(first, is_same.ok() ? Cause::kDifferent : Cause::kUnreadable);
   return found;

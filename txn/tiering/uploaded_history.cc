@@ -68,7 +68,8 @@ Result<UploadedProducers> read_uploaded_producers(const LogCore& log, const Buck
     return decode_producers_after(bucket, segment, bucket.read_snapshot(segment));
   };
   Result<UploadedProducers> last = read_after(segments.back());
-  if (last.ok() || last.error().code != ErrorCode::kRemoteCorrupt) return last;
+  if (last.ok()) return last;
+  ONCELOG_TRY(bucket.confirm_corruption(manifest, last.error()));
 
   Replay replay({producer_options_of(log.options()), 0, manifest.end});
   std::size_t first = segments.size() - 1;
@@ -111,9 +112,9 @@ Status add_earlier_batches(const LogCore& log, const Bucket& bucket, const Remot
     std::vector<AbortedTxn> aborted;
     const auto add = [&](const ScannedBatch& batch) { replay.add(batch, aborted); };
     bytes -= segment.bytes;
-    Status visited = visit_uploaded_batches(bucket, segment, kRetriedBytesMax - bytes, add);
+    const Status visited = visit_uploaded_batches(bucket, segment, kRetriedBytesMax - bytes, add);
     if (visited.ok()) continue;
-    if (visited.error().code != ErrorCode::kRemoteCorrupt) return visited;
+    ONCELOG_TRY(bucket.confirm_corruption(manifest, visited.error()));
     replay.forget();
     log.notify(StoreEvent::Kind::kWarning, "a retry of a batch before offset " +
                                                std::to_string(segment.end_offset) +

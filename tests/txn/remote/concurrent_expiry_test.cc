@@ -21,7 +21,10 @@ LogOptions embedder_options() {
 struct TwoReplicas {
   TwoReplicas() {
     EXPECT_OK(leader.log->assign_leader_epoch(1));
-    leader.append_segments(3);
+    for (Sequence sequence = 0; sequence < 6; ++sequence) {
+      EXPECT_OK(leader.log->append(batch_of("v", {{9, 0}, sequence})));
+      if (sequence % 2 == 1) leader.roll();
+    }
     follower.follow(leader, 2);
     follower.roll();
     follower.follow(leader, 3);
@@ -56,6 +59,8 @@ void race_with_deletion(Offset start, const std::function<void(Log&)>& call) {
     call(*replicas.follower.log);
 
     EXPECT_EQ(replicas.follower.count_events(StoreEvent::Kind::kRemoteDiverged), 0U);
+    EXPECT_EQ(replicas.follower.count_events(StoreEvent::Kind::kWarning), 0U);
+    EXPECT_EQ(replicas.follower.machine.paths_with("-stray"), Values{});
     if (replicas.requests_left <= 0) continue;
     EXPECT_GT(nth, 2);  // the call reads more than the manifest
     break;
@@ -67,10 +72,13 @@ TEST(ConcurrentExpiry, ALaggingFollowerReportsNoCorruption) {
 }
 
 TEST(ConcurrentExpiry, AFollowerRestartsAtTheEndOfTheBucket) {
-  race_with_deletion(6, [](Log& log) {
-    EXPECT_OK(log.restart_from_remote(kNoLeaderEpoch));
-    EXPECT_EQ(log.offsets().log_end, 6);
-  });
+  for (const Offset start : {2, 4, 6}) {
+    SCOPED_TRACE(start);
+    race_with_deletion(start, [](Log& log) {
+      EXPECT_OK(log.restart_from_remote(kNoLeaderEpoch));
+      EXPECT_EQ(log.offsets().log_end, 6);
+    });
+  }
 }
 
 TEST(ConcurrentExpiry, AMissingObjectThatIsStillListedIsCorruption) {

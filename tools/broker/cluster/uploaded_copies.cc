@@ -70,6 +70,11 @@ Status check_uploaded(ObjectStore* bucket, FileSystem& files, const GivenUpDirec
   for (const RemoteSegment& segment : manifest->segments) {
     const std::string key = prefix + segment.name;
     if (sizes[key + ".log"] >= segment.bytes && sizes[key + ".blocks"] > 0) continue;
+    // The leader may have deleted the segment since the manifest was read.
+    ONCELOG_TRY_ASSIGN(const auto now, read_remote_manifest(*bucket, directory.log, stop));
+    if (now.serial > manifest->serial &&
+        !std::ranges::contains(now.segments, segment.name, &RemoteSegment::name))
+      return check_uploaded(bucket, files, directory, stop);
     return make_error(ErrorCode::kRemoteCorrupt, text("an object of offsets {} to {} is missing",
                                                       segment.base_offset, segment.end_offset - 1))
         .at(text("{}/{}", bucket->location(), key));

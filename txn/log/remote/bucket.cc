@@ -94,6 +94,10 @@ Result<std::string> Bucket::get(std::string_view name, const ObjectRange& range,
   if (version.error().code != ErrorCode::kNotFound) return failure(name, version.error());
   // A log has no manifest until its first leader writes one.
   if (name != kManifestObject) counters_.add(&RemoteCounts::errors);
+  return missing(name);
+}
+
+Error Bucket::missing(std::string_view name) const {
   return Error{ErrorCode::kRemoteCorrupt, "the object is missing", ENOENT, url_of(name)};
 }
 
@@ -145,6 +149,12 @@ Result<bool> Bucket::is_deleted_since(const RemoteManifest& known, const Error& 
   ONCELOG_TRY_ASSIGN(const StoredManifest now, read_manifest());
   return now.manifest.serial > known.serial &&
          std::ranges::none_of(now.manifest.segments, has_object);
+}
+
+Status Bucket::confirm_corruption(const RemoteManifest& known, const Error& error) const {
+  ONCELOG_TRY_ASSIGN(const bool is_deleted, is_deleted_since(known, error));
+  if (is_deleted || error.code != ErrorCode::kRemoteCorrupt) return error;
+  return {};
 }
 
 Status Bucket::write_manifest(const RemoteManifest& manifest, const std::string& version) const {

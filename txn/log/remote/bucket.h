@@ -75,6 +75,11 @@ class Bucket {
   /// Whether `error` is that of an object that `known` lists, and that a leader has deleted since,
   /// as its retention does. For a missing object, this reads the manifest again.
   Result<bool> is_deleted_since(const RemoteManifest& known, const Error& error) const;
+  /// Succeeds if `error` shows a corrupt or lost object, which a caller may work around. Returns
+  /// any other error, including that of an object that `is_deleted_since`.
+  Status confirm_corruption(const RemoteManifest& known, const Error& error) const;
+  /// The error of a read that does not find the object.
+  Error missing(std::string_view name) const;
   Status put(std::string_view name, const ObjectSource& source,
              const PutCondition& condition = {}) const;
   /// All objects whose names sort after `start_after`.

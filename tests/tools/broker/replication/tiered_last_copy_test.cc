@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -67,6 +68,30 @@ TEST_F(TieredLastCopy, AReassignedReplicaIsSetAsideIfAnObjectIsLost) {
 
   EXPECT_TRUE(has_set_aside(3, "first"));
   EXPECT_TRUE(has_logged("may have the last copy of uploaded records"));
+}
+
+TEST_F(TieredLastCopy, AReassignedReplicaIsDeletedIfItsObjectsExpireDuringTheCheck) {
+  leave_follower_behind();
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2}));
+  cluster_.run_for(5'000);  // until the other brokers have made their listings
+  bool has_expired = false;
+  bucket_->on_request([&](const BucketRequest& request) {
+    if (request.kind != BucketRequest::Kind::kList || std::exchange(has_expired, true))
+      return BucketFault::kNone;
+    RemoteManifest expired = list_remote_logs(*bucket_).value().at(0).manifest.value();
+    raise_manifest_start(expired, expired.segments.front().end_offset);
+    ++expired.serial;
+    bucket_->write("t-0/" + expired.log.topic_id + "/manifest", encode_manifest(expired));
+    lose_first_object();
+    return BucketFault::kNone;
+  });
+
+  start({3});
+  settle();
+
+  bucket_->on_request(nullptr);
+  EXPECT_TRUE(has_expired);
+  EXPECT_FALSE(has_directory(3, "/t-0"));
 }
 
 TEST_F(TieredLastCopy, AReassignedReplicaOutlastsAnOutageAndARestartAndIsThenDeleted) {
