@@ -223,7 +223,11 @@ Status StaleLog::restart(LeaderEpoch epoch) {
     ONCELOG_TRY(step_.publish(std::move(claimed)));
   }
   ONCELOG_TRY_ASSIGN(const bool is_forked, find_fork(step_, agreement));
-  const bool discards = epoch < 0 && !state_.is_sole && !is_forked;
+  // A later attempt may find that the leader has deleted the batches that showed the fork.
+  if (is_forked && epoch < 0) ONCELOG_TRY(update_history(step_, agreement, true));
+  const BucketHistory history = core_.manifest_copy().sync()->history;
+  const bool discards = epoch < 0 && !state_.is_sole && history != BucketHistory::kForked &&
+                        history != BucketHistory::kChanged;
   ONCELOG_TRY(adopt_history(agreement, discards ? LocalOnly::kDiscarded : LocalOnly::kSetAside));
   core_.manifest_copy().sync()->history = BucketHistory::kSame;
   if (epoch >= 0) core_.manifest_copy().require_position_of({});

@@ -112,10 +112,12 @@ Status add_earlier_batches(const LogCore& log, const Bucket& bucket, const Remot
     std::vector<AbortedTxn> aborted;
     const auto add = [&](const ScannedBatch& batch) { replay.add(batch, aborted); };
     bytes -= segment.bytes;
-    const Status visited = visit_uploaded_batches(bucket, segment, kRetriedBytesMax - bytes, add);
+    Status visited = visit_uploaded_batches(bucket, segment, kRetriedBytesMax - bytes, add);
     if (visited.ok()) continue;
-    ONCELOG_TRY(bucket.confirm_corruption(manifest, visited.error()));
+    if (visited.error().code != ErrorCode::kRemoteCorrupt) return visited;
     replay.forget();
+    ONCELOG_TRY_ASSIGN(const bool is_deleted, bucket.is_deleted_since(manifest, visited.error()));
+    if (is_deleted) continue;
     log.notify(StoreEvent::Kind::kWarning, "a retry of a batch before offset " +
                                                std::to_string(segment.end_offset) +
                                                " may be rejected: " + to_string(visited.error()));

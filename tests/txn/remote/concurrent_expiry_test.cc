@@ -19,15 +19,19 @@ LogOptions embedder_options() {
 
 /// The bucket has offsets 0 to 5, in three segments. The follower has those up to 2.
 struct TwoReplicas {
-  TwoReplicas() {
+  /// With `is_forked`, the follower has other committed records, of the same leader epoch.
+  explicit TwoReplicas(bool is_forked = false) {
     EXPECT_OK(leader.log->assign_leader_epoch(1));
     for (Sequence sequence = 0; sequence < 6; ++sequence) {
       EXPECT_OK(leader.log->append(batch_of("v", {{9, 0}, sequence})));
       if (sequence % 2 == 1) leader.roll();
     }
-    follower.follow(leader, 2);
+    TieredNode other(std::make_shared<SimBucket>(), embedder_options());
+    EXPECT_OK(other.log->assign_leader_epoch(1));
+    other.append_segments(2);
+    follower.follow(is_forked ? other : leader, 2);
     follower.roll();
-    follower.follow(leader, 3);
+    follower.follow(is_forked ? other : leader, 3);
     EXPECT_OK(leader.log->set_high_watermark(6));
     EXPECT_OK(leader.log->sync_remote());
   }
@@ -43,6 +47,8 @@ struct TwoReplicas {
       return BucketFault::kNone;
     });
   }
+
+  bool has_set_aside() const { return !follower.machine.paths_with("-stray").empty(); }
 
   std::shared_ptr<SimBucket> bucket = std::make_shared<SimBucket>();
   TieredNode leader{bucket, embedder_options()};
@@ -60,7 +66,7 @@ void race_with_deletion(Offset start, const std::function<void(Log&)>& call) {
 
     EXPECT_EQ(replicas.follower.count_events(StoreEvent::Kind::kRemoteDiverged), 0U);
     EXPECT_EQ(replicas.follower.count_events(StoreEvent::Kind::kWarning), 0U);
-    EXPECT_EQ(replicas.follower.machine.paths_with("-stray"), Values{});
+    EXPECT_FALSE(replicas.has_set_aside());
     if (replicas.requests_left <= 0) continue;
     EXPECT_GT(nth, 2);  // the call reads more than the manifest
     break;
@@ -78,6 +84,48 @@ TEST(ConcurrentExpiry, AFollowerRestartsAtTheEndOfTheBucket) {
       EXPECT_OK(log.restart_from_remote(kNoLeaderEpoch));
       EXPECT_EQ(log.offsets().log_end, 6);
     });
+  }
+}
+
+TEST(ConcurrentExpiry, AFollowerKeepsAForkThatItHasSeen) {
+  // The first three requests read the manifest, a block table and the batch that differs.
+  for (int nth = 4;; ++nth) {
+    SCOPED_TRACE(nth);
+    TwoReplicas replicas(true);
+    replicas.delete_before_request(nth, 4);
+
+    EXPECT_OK(replicas.follower.log->restart_from_remote(kNoLeaderEpoch));
+
+    EXPECT_TRUE(replicas.has_set_aside());
+    if (replicas.requests_left <= 0) continue;
+    EXPECT_GT(nth, 4);
+    break;
+  }
+}
+
+TEST(ConcurrentExpiry, AFollowerKeepsAForkThatAnEarlierCallHasSeen) {
+  TwoReplicas replicas(true);
+  ASSERT_OK(replicas.follower.log->sync_remote());
+  replicas.delete_before_request(1, 4);
+
+  EXPECT_OK(replicas.follower.log->restart_from_remote(kNoLeaderEpoch));
+
+  EXPECT_TRUE(replicas.has_set_aside());
+}
+
+TEST(ConcurrentExpiry, AFollowerKeepsTheRecordsOfALostObjectAfterADeletedOne) {
+  for (int nth = 1;; ++nth) {
+    SCOPED_TRACE(nth);
+    TwoReplicas replicas;
+    replicas.leader.tier();  // or it would upload its segment again
+    const std::string name = replicas.leader.log->remote_state().manifest->segments.at(1).name;
+    replicas.bucket->write(kTieredPrefix + name + ".log", std::nullopt);
+    replicas.delete_before_request(nth, 2);
+
+    EXPECT_OK(replicas.follower.log->restart_from_remote(kNoLeaderEpoch));
+
+    EXPECT_TRUE(replicas.has_set_aside());
+    if (replicas.requests_left > 0) break;
   }
 }
 
