@@ -245,7 +245,7 @@ Status StaleLog::restart(LeaderEpoch epoch) {
 /// A log that is being replaced may have a higher start offset than the bucket. The records that it
 /// deleted may differ from the bucket's at the same offsets, so keeping that start could delete the
 /// wrong records. Lower it to the bucket's, unless the local manifest lists segments, which shows
-/// that the histories were compared. A follower skips this: its start comes from the leader.
+/// that the histories were compared. A follower without a fork takes its leader's start instead.
 Status StaleLog::forget_unproven_start() {
   const auto lower = [start = stored_.manifest.start](RemoteManifest& copy) {
     if (copy.segments.empty() && copy.start > start) reset_manifest(copy, start);

@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/bucket_history.h"
+
 #include "tests/txn/remote/tiered_node.h"
 
 namespace oncelog::testing {
@@ -111,6 +113,29 @@ TEST(ConcurrentExpiry, AFollowerKeepsAForkThatAnEarlierCallHasSeen) {
   EXPECT_OK(replicas.follower.log->restart_from_remote(kNoLeaderEpoch));
 
   EXPECT_TRUE(replicas.has_set_aside());
+}
+
+TEST(ConcurrentExpiry, AFollowerKeepsAForkThatAroseAfterItHadAgreed) {
+  const auto bucket = std::make_shared<SimBucket>();
+  TieredNode leader(bucket, embedder_options());
+  TieredNode follower(bucket, embedder_options());
+  TieredNode other(std::make_shared<SimBucket>(), embedder_options());
+  ASSERT_OK(other.log->assign_leader_epoch(1));
+  other.append_segments(1);
+  follower.follow(other, 2);
+  ASSERT_OK(follower.log->sync_remote());
+  ASSERT_OK(leader.log->assign_leader_epoch(2));
+  leader.append_segments(3);
+  ASSERT_OK(leader.log->set_high_watermark(6));
+  ASSERT_OK(leader.log->sync_remote());
+  ASSERT_OK(follower.log->sync_remote());
+  ASSERT_EQ(bucket_history(follower.machine.store(), kTieredLog.name), BucketHistory::kChanged);
+  ASSERT_OK(leader.log->delete_records(4));
+  ASSERT_OK(leader.log->sync_remote());
+
+  EXPECT_OK(follower.log->restart_from_remote(kNoLeaderEpoch));
+
+  EXPECT_NE(follower.machine.paths_with("-stray/00000000000000000000.log"), Values{});
 }
 
 TEST(ConcurrentExpiry, AFollowerKeepsTheRecordsOfALostObjectAfterADeletedOne) {
