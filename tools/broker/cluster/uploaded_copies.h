@@ -13,6 +13,7 @@
 #include <string>
 
 #include "oncelog/io.h"
+#include "oncelog/log_options.h"
 #include "oncelog/remote.h"
 
 #include "tools/broker/net/lifetime.h"
