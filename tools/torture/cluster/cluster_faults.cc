@@ -155,6 +155,9 @@ void ClusterFaults::end() {
     machine.set_disk_latency_us(BrokerMachine::kDiskLatencyUs);
     machine.set_disk_stalled(false);
     machine.cancel_crash();
+    // What was to follow that crash would otherwise follow a later, deliberate one.
+    if (machine.is_running() && !machine.is_stopping())
+      hosts_[node].wants_wipe = hosts_[node].wants_damage = false;
     machine.allow_writes();
     free_disk(node);
   }
