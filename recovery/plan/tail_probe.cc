@@ -3,13 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
-#include <utility>
 #include <vector>
 
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
-#include "storage/base/varint.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/batch_probe.h"
 
@@ -36,15 +33,6 @@ bool has_usable_length(const InvalidBatch& invalid) {
 Result<std::int64_t> claimed_end(File& file, const InvalidBatch& invalid) {
   if (!has_usable_length(invalid)) return invalid.position;
   return end_by_length_field(file, invalid.position);
-}
-
-/// Whether the batch at `begin` has a valid CRC if it ends at `end`, whatever its length field.
-Result<bool> has_valid_crc(File& file, std::int64_t begin, std::int64_t end) {
-  if (end - begin < std::int64_t{kBatchHeaderBytes}) return false;
-  std::vector<std::byte> bytes(static_cast<std::size_t>(end - begin));
-  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(begin, bytes));
-  return got == bytes.size() &&
-         batch_crc(bytes) == load_be<std::uint32_t>(bytes, batch_field::kCrc.offset);
 }
 
 /// The position after the last byte that is not zero. Zero-fill does not count against the window.
@@ -119,137 +107,7 @@ Result<Found> search_later_segment(const OpenSegment& segment, const TailQuery& 
   return found.valid ? found : out;
 }
 
-/// Nothing if the segment ends at `position`, or has a valid batch there.
-Result<std::optional<InvalidBatch>> invalid_batch_at(const OpenSegment& segment,
-                                                     std::int64_t position, Offset expected) {
-  SegmentScanner scanner(*segment.log, {.begin = position,
-                                        .end = segment.size,
-                                        .segment_base = segment.base_offset,
-                                        .expected_offset = expected,
-                                        .chunk_bytes = kBatchHeaderBytes});
-  ONCELOG_TRY(scanner.next());
-  return scanner.invalid_batch();
-}
-
-/// Searches the batches that start within `bytes` after the invalid one. They may end anywhere in
-/// the segment: if the search ignored a batch that extends further, it would continue in its
-/// records.
-Result<ProbeResult> probe_starts(const OpenSegment& segment, const InvalidBatch& invalid,
-                                 std::int64_t bytes) {
-  return find_valid_batch_after(*segment.log, invalid.position,
-                                {.search_bytes_max = bytes,
-                                 .expected_offset_min = invalid.expected_offset,
-                                 .segment_base = segment.base_offset,
-                                 .end = segment.size});
-}
-
-/// The first batch with a valid CRC after the invalid one, or the segment's size. A probe reads all
-/// batches that it finds, so its range grows; otherwise many invalid batches take quadratic time.
-Result<std::int64_t> find_valid_crc(const OpenSegment& segment, const InvalidBatch& invalid) {
-  for (std::int64_t bytes = 4096;; bytes *= 16) {
-    ONCELOG_TRY_ASSIGN(const ProbeResult probe, probe_starts(segment, invalid, bytes));
-    if (probe.unchained_batches > 0) return probe.unchained_position;
-    if (probe.outcome == ProbeOutcome::kFound) return probe.position;
-    if (invalid.position + bytes >= segment.size) return segment.size;
-  }
-}
-
-/// Nothing if the file ends within the header, or its base offset is negative.
-Result<std::optional<BatchHeader>> read_header(File& file, std::int64_t position) {
-  std::array<std::byte, kBatchHeaderBytes> head{};
-  ONCELOG_TRY_ASSIGN(const std::size_t got, file.read_at(position, head));
-  const Result<BatchHeader> header = decode_header(std::span(head).first(got));
-  return header.ok() && header->base_offset >= 0 ? std::optional(*header) : std::nullopt;
-}
-
-/// Whether the batch at `found` has offsets that the log would have after the batch at `invalid`.
-/// Those of a batch in a record's value belong to another log. `boundary`: where a later batch of
-/// this log starts, if one is known.
-Result<bool> continues_offsets(File& file, std::int64_t invalid, std::int64_t found,
-                               std::optional<std::int64_t> boundary) {
-  constexpr std::int64_t kRecordBytesMin = 7;
-  ONCELOG_TRY_ASSIGN(const auto previous, read_header(file, invalid));
-  ONCELOG_TRY_ASSIGN(const auto next, read_header(file, found));
-  if (!previous || !next) return false;
-  const Offset distance = next->base_offset - previous->base_offset;
-  if (distance <= previous->last_offset_delta) return false;
-  if (!boundary) {  // a second invalid batch may lie between them
-    const std::int64_t room = found - invalid - 2 * std::int64_t{kBatchHeaderBytes};
-    return distance - 1 <=
-           previous->last_offset_delta + std::max<std::int64_t>(room, 0) / kRecordBytesMin;
-  }
-  ONCELOG_TRY_ASSIGN(const auto later, read_header(file, *boundary));
-  return later && next->base_offset < later->base_offset;
-}
-
-/// Whether the lengths of the records in the batch at `position` add up to `end`. Those of a
-/// compressed batch do not.
-Result<bool> do_records_end_at(File& file, std::int64_t position, std::int64_t end) {
-  ONCELOG_TRY_ASSIGN(const auto header, read_header(file, position));
-  if (!header || header->codec_bits() != 0) return false;
-  position += std::int64_t{kBatchHeaderBytes};
-  for (std::int32_t left = header->record_count; left > 0; --left) {
-    std::array<std::byte, 5> field{};
-    ONCELOG_TRY(file.read_at(position, field));
-    const std::optional<std::int32_t> length = ByteCursor(field).varint();
-    if (position >= end || !length || *length <= 0) return false;
-    position += static_cast<std::int64_t>(varint_bytes(*length)) + *length;
-  }
-  return position == end;
-}
-
-/// Nothing unless the invalid batch's length field is too high, so that the log's next batch starts
-/// before `claimed`. `is_boundary`: another batch starts there, or the segment ends.
-Result<std::optional<std::int64_t>> find_batch_before(const OpenSegment& segment,
-                                                      const InvalidBatch& invalid,
-                                                      std::int64_t claimed, bool is_boundary) {
-  const std::optional<std::int64_t> none;
-  const OpenSegment range{segment.base_offset, segment.log, is_boundary ? claimed : segment.size};
-  ONCELOG_TRY_ASSIGN(const std::int64_t first, find_valid_crc(range, invalid));
-  if (first >= std::min(claimed, range.size)) return none;
-  ONCELOG_TRY_ASSIGN(const bool ends_there, has_valid_crc(*segment.log, invalid.position, first));
-  if (ends_there) return std::optional(first);
-  // More than its length is corrupt, or the batch that was found is in one of its records.
-  ONCELOG_TRY_ASSIGN(const bool is_length_right,
-                     do_records_end_at(*segment.log, invalid.position, claimed));
-  if (is_length_right || (is_boundary && claimed == segment.size)) return none;
-  ONCELOG_TRY_ASSIGN(const bool continues,
-                     continues_offsets(*segment.log, invalid.position, first,
-                                       is_boundary ? std::optional(claimed) : none));
-  if (continues) return std::optional(first);
-  if (is_boundary) return none;
-  // Its offsets may be corrupt too. Unlike batches in a record, real ones reach the segment's end.
-  ONCELOG_TRY_ASSIGN(const ProbeResult probe,
-                     probe_starts(segment, invalid, claimed - invalid.position - 1));
-  return probe.outcome == ProbeOutcome::kFound ? std::optional(probe.position) : none;
-}
-
 }  // namespace
-
-Result<std::int64_t> find_next_batch(const OpenSegment& segment, InvalidBatch invalid) {
-  const Offset expected = invalid.expected_offset;
-  if (invalid.kind == InvalidReason::kOffsetOrder) {  // the previous base offset may be the fault
-    ONCELOG_TRY_ASSIGN(const auto again, invalid_batch_at(segment, invalid.position, expected));
-    if (!again) return invalid.position;
-  }
-  while (invalid.kind != InvalidReason::kZeros) {
-    ONCELOG_TRY_ASSIGN(const std::int64_t claimed,
-                       end_by_length_field(*segment.log, invalid.position));
-    if (claimed == invalid.position) break;
-    ONCELOG_TRY_ASSIGN(std::optional<InvalidBatch> next,
-                       invalid_batch_at(segment, std::min(claimed, segment.size), expected));
-    const bool is_boundary = next ? next->kind == InvalidReason::kCrc : claimed <= segment.size;
-    if (!is_boundary && !has_usable_length(invalid)) return find_valid_crc(segment, invalid);
-    ONCELOG_TRY_ASSIGN(const auto before,
-                       find_batch_before(segment, invalid, claimed, is_boundary));
-    if (before) return *before;
-    if (!next) return std::min(claimed, segment.size);
-    invalid = *std::move(next);
-    if (!is_boundary && invalid.kind != InvalidReason::kZeros)
-      return find_valid_crc(segment, invalid);
-  }
-  return segment.size;
-}
 
 Result<TailProbe> probe_tail(std::span<const OpenSegment> segments, const TailQuery& query) {
   ONCELOG_ASSERT(!segments.empty());

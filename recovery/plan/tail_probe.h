@@ -39,8 +39,4 @@ struct TailQuery {
 /// not empty.
 Result<TailProbe> probe_tail(std::span<const OpenSegment> segments, const TailQuery& query);
 
-/// The position of the first valid batch after `invalid` that is not part of a record, or the
-/// segment's size. More invalid bytes may follow that batch. Errors: I/O errors.
-Result<std::int64_t> find_next_batch(const OpenSegment& segment, InvalidBatch invalid);
-
 }  // namespace oncelog

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "recovery/plan/segment_seek.h"
-#include "recovery/plan/tail_probe.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/offline/next_batch.h"
 #include "txn/offline/offline_state.h"
 #include "txn/offline/segment_view.h"
 
@@ -52,7 +52,7 @@ struct SegmentFileScanner::State {
     return found;
   }
   State(FileSystem& file_system, std::shared_ptr<File> opened, const ScanOptions& scan)
-      : files(file_system), file(std::move(opened)), options(scan) {
+      : files(file_system), file(std::move(opened)), options(scan), offset_min(scan.segment_base) {
     restart();
   }
   void restart() { scanner = std::make_unique<SegmentScanner>(*file, options); }
@@ -71,7 +71,10 @@ struct SegmentFileScanner::State {
   int batches_past_selection = 0;
   std::int64_t skipped_bytes = 0;
   Offset end_without_gap = kUnlimited;  // of the last batch, had no gap preceded it
-  Offset searched_from = kUnlimited;    // the lowest offset that a search for a batch accepts
+  /// The lowest base offset that a search accepts. It counts the offsets of the batches before the
+  /// first invalid one, because their base offsets may be raised, and later ones may be in a value.
+  Offset offset_min;
+  bool has_skipped = false;
 };
 
 Result<SegmentFileScanner> SegmentFileScanner::open(FileSystem& files, const PartitionFile& segment,
@@ -139,6 +142,7 @@ Result<std::optional<SegmentBatch>> SegmentFileScanner::next() {
     return std::optional<SegmentBatch>();
   }
   state.end_without_gap = expected + batch->header.last_offset_delta + 1;
+  if (!state.has_skipped) state.offset_min += Offset{batch->header.last_offset_delta} + 1;
   if (batch->header.base_offset >= state.selection_end.value_or(kUnlimited))
     ++state.batches_past_selection;
   return std::optional(SegmentBatch{batch->position, batch->header, batch->bytes});
@@ -155,9 +159,8 @@ Result<std::int64_t> SegmentFileScanner::skip_invalid() {
   State& state = *state_;
   std::optional<InvalidBatch> invalid_batch = state.invalid_batch();
   if (!invalid_batch) return state.scanner->position();
-  // A batch after the first invalid one may have come from a record's value, with any offset.
-  state.searched_from = std::min(state.searched_from, invalid_batch->expected_offset);
-  invalid_batch->expected_offset = state.searched_from;
+  state.has_skipped = true;
+  invalid_batch->expected_offset = state.offset_min;
   ScanOptions& options = state.options;
   options.end = state.scanner->end();
   const OpenSegment segment{options.segment_base, state.file, options.end};

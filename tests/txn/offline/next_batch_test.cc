@@ -1,6 +1,8 @@
 // After an invalid batch, a scan continues at the log's next valid batch and at no other.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,11 +19,16 @@
 namespace oncelog::testing {
 namespace {
 
-std::string stored_batch(Offset offset, const std::string& value = "v") {
-  RecordBatchBuilder builder({.base_offset = offset});
-  builder.add({.value = value});
+std::string finished_batch(RecordBatchBuilder&& builder) {
   const Buffer batch = std::move(builder).finish();
   return {reinterpret_cast<const char*>(batch.bytes().data()), batch.size()};
+}
+
+std::string stored_batch(Offset offset, const std::string& value = "v",
+                         Codec codec = Codec::kNone) {
+  RecordBatchBuilder builder({.codec = codec, .base_offset = offset});
+  builder.add({.value = value});
+  return finished_batch(std::move(builder));
 }
 
 /// Its value has a valid batch with offset 77.
@@ -106,10 +113,18 @@ TEST(NextBatch, MayBeFollowedByMoreCorruption) {
     EXPECT_EQ(valid_offsets_in(invalid + rest), (Offsets{1, 3}));
 }
 
-// Without the outer batch's header, nothing shows that the batch in its value is not the log's.
+TEST(NextBatch, IsNotInTheValueOfABatchWithoutHeader) {
+  std::string headless = batch_with_inner(1);
+  headless.replace(0, kBatchHeaderBytes, kBatchHeaderBytes, '\0');
+
+  EXPECT_EQ(valid_offsets_in(stored_batch(0) + headless + stored_batch(2)), (Offsets{0, 2}));
+}
+
+// Without the lengths of the outer batch and its record, the batch in the value passes for the
+// log's.
 TEST(NextBatch, IsFoundAfterABatchFromAValueWithAHigherOffset) {
   std::string headless = stored_batch(1, std::string(100, 'v') + stored_batch(900'000) + "end");
-  headless.replace(0, kBatchHeaderBytes, kBatchHeaderBytes, '\0');
+  headless.replace(0, kBatchHeaderBytes + 8, kBatchHeaderBytes + 8, '\0');
 
   EXPECT_EQ(valid_offsets_in(stored_batch(0) + headless + stored_batch(2) + stored_batch(3)),
             (Offsets{0, 900'000, 2, 3}));
@@ -156,6 +171,117 @@ TEST(NextBatch, IsFoundWithinALengthThatEndsInTheZeroFill) {
   const std::string rest = stored_batch(1) + with_wrong_crc(stored_batch(2)) + stored_batch(3);
 
   EXPECT_EQ(valid_offsets_in(invalid + rest + std::string(8192, '\0')), (Offsets{1, 3}));
+}
+
+TEST(NextBatch, IsNotInTheValueOfATornRecordWithHeaders) {
+  const std::string value = stored_batch(1) + "end";
+  RecordBatchBuilder builder({.base_offset = 0});
+  builder.add({.value = value, .headers = {{"trace", "0123456789"}}});
+  const std::string outer = finished_batch(std::move(builder));
+
+  for (std::size_t missing = 1; missing <= 20; ++missing) {
+    const std::string torn = outer.substr(0, outer.size() - missing);
+    EXPECT_EQ(valid_offsets_in(torn), Offsets{}) << missing;
+    EXPECT_EQ(valid_offsets_in(torn + std::string(8192, '\0')), Offsets{}) << missing;
+  }
+}
+
+TEST(NextBatch, IsNotInAValueAfterACorruptRecordLength) {
+  std::string outer = batch_with_inner(0);
+  outer.at(kBatchHeaderBytes) ^= 1;
+
+  EXPECT_EQ(valid_offsets_in(outer + stored_batch(1)), Offsets{1});
+}
+
+// With this bit set, the fields shift, and add up to a record that ends in the next batch's header.
+TEST(NextBatch, IsFoundIfACorruptRecordSeemsToReachIntoIt) {
+  std::string first = stored_batch(0);
+  first.at(kBatchHeaderBytes) ^= '\x80';
+
+  EXPECT_EQ(
+      valid_offsets_in(first + stored_batch(1) + with_wrong_crc(stored_batch(2)) + stored_batch(3)),
+      (Offsets{1, 3}));
+}
+
+TEST(NextBatch, IsNotOneWhoseBaseOffsetWasLowered) {
+  EXPECT_EQ(valid_offsets_in(stored_batch(0) + stored_batch(1) + stored_batch(1) + stored_batch(3)),
+            (Offsets{0, 1, 3}));
+}
+
+enum class BatchFault : std::uint8_t {
+  kCrc,
+  kMagic,
+  kZeroHeader,
+  kRecordLength,
+  kRaisedOffset,
+  kLoweredLength,
+  kHugeLength,
+  kLengthOfThree,
+};
+
+void apply_fault(BatchFault fault, std::string& batch) {
+  switch (fault) {
+    case BatchFault::kCrc:
+      batch = with_wrong_crc(batch);
+      break;
+    case BatchFault::kMagic:
+      batch = with_wrong_magic(batch);
+      break;
+    case BatchFault::kZeroHeader:
+      batch.replace(0, kBatchHeaderBytes, kBatchHeaderBytes, '\0');
+      break;
+    case BatchFault::kRecordLength:
+      batch.at(kBatchHeaderBytes) ^= '\x80';
+      break;
+    case BatchFault::kRaisedOffset:
+      batch.at(5) = static_cast<char>(batch.at(7) + 1);  // further in a later batch
+      break;
+    case BatchFault::kLoweredLength:
+      batch = with_length(batch, batch.size() - 3);
+      break;
+    case BatchFault::kHugeLength:
+      batch = with_length(batch, 1 << 30);
+      break;
+    case BatchFault::kLengthOfThree:
+      batch = with_length(batch, 3 * batch.size());
+      break;
+  }
+}
+
+/// Applies every pair of faults, the first to batch 1, and the second to that or a later batch.
+void expect_no_intact_batch_is_hidden(const std::string& value, Codec codec) {
+  constexpr int kFaults = static_cast<int>(BatchFault::kLengthOfThree) + 1;
+  constexpr std::size_t kBatches = 7;
+  std::vector<std::string> clean;
+  for (std::size_t i = 0; i < kBatches; ++i)
+    clean.push_back(stored_batch(static_cast<Offset>(i), value, codec));
+  for (int pair = 0; pair < kFaults * kFaults; ++pair) {
+    for (std::size_t second = 1; second < kBatches; ++second) {
+      std::vector<std::string> batches = clean;
+      apply_fault(static_cast<BatchFault>(pair / kFaults), batches[1]);
+      apply_fault(static_cast<BatchFault>(pair % kFaults), batches[second]);
+      const Offsets found =
+          valid_offsets_in(std::ranges::fold_left(batches, std::string(), std::plus()));
+      for (std::size_t i = 0; i < kBatches; ++i) {
+        if (i == 1 || i == second) continue;
+        EXPECT_TRUE(std::ranges::contains(found, static_cast<Offset>(i)))
+            << "batch " << i << " after fault " << pair / kFaults << " in batch 1 and fault "
+            << pair % kFaults << " in batch " << second;
+      }
+    }
+  }
+}
+
+TEST(NextBatch, NoTwoFaultsHideAnIntactBatch) {
+  expect_no_intact_batch_is_hidden("v", Codec::kNone);
+}
+
+TEST(NextBatch, NoTwoFaultsHideAnIntactCompressedBatch) {
+  expect_no_intact_batch_is_hidden(std::string(1000, 'v'), Codec::kGzip);
+}
+
+TEST(NextBatch, NoTwoFaultsHideAnIntactBatchIfValuesHaveBatches) {
+  expect_no_intact_batch_is_hidden(stored_batch(77), Codec::kNone);
 }
 
 TEST(NextBatch, BytesReadGrowLinearlyWithTheCorruptBatches) {
