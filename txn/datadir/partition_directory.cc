@@ -11,7 +11,6 @@
 #include "storage/segment/derived_file.h"
 
 namespace oncelog {
-namespace {
 
 Status empty_partition_directory(FileSystem& files, const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
@@ -29,8 +28,6 @@ Status empty_partition_directory(FileSystem& files, const std::string& directory
   }
   return {};
 }
-
-}  // namespace
 
 Status initialise_partition_directory(Io& io, const LogLocation& location) {
   const Uuid id = make_uuid(location.directory, io.clock().wall_ms(), io.clock().monotonic_ns());

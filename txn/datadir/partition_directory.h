@@ -27,8 +27,10 @@ Status initialise_partition_directory(Io& io, const LogLocation& location);
 /// Renames the directory to Kafka's `-delete` or `-stray` form, without a sync. Returns its path.
 Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
                                              const TopicPartition& name, DirectoryState state);
-/// Removes the directory and its files. kAlreadyExists if it contains a subdirectory, other than
-/// those in which new logs are built.
+/// Removes the directory's files. kAlreadyExists if it contains a subdirectory, other than those in
+/// which new logs are built.
+Status empty_partition_directory(FileSystem& files, const std::string& directory);
+/// As `empty_partition_directory`, and then removes the directory.
 Status remove_partition_directory(FileSystem& files, const std::string& directory);
 /// Frees the files of a deleted log that a checkpoint may still list, and leaves its marker
 /// (missing_logs.h). `location` becomes that of the marker.

@@ -212,6 +212,29 @@ TEST(LogCopy, ABackupThatSucceedsDespiteIoErrorsHasOnlyFinishedFiles) {
   }
 }
 
+TEST(LogCopy, ABackupThatFillsTheDiskLeavesNoCopyBehind) {
+  constexpr std::int64_t kPageBytes = 4096;
+  for (std::int64_t pages = 0;; ++pages) {
+    SCOPED_TRACE(pages);
+    ASSERT_LT(pages, 100);
+    CopyMachine machine;
+    machine.append(3);
+    ASSERT_OK(machine.log->delete_records(1));
+    ASSERT_OK(machine.log->flush());
+    machine.disk->set_capacity(machine.disk->used_bytes() + pages * kPageBytes);
+
+    const Status copied = machine.copy(CopyKind::kDirectory);
+
+    if (copied.ok()) {
+      EXPECT_GT(pages, 0);
+      break;
+    }
+    EXPECT_EQ(copied.error().code, ErrorCode::kDiskFull) << error_text(copied);
+    for (const std::string& path : machine.disk->paths())
+      EXPECT_FALSE(path.starts_with("backup/t-0")) << path;
+  }
+}
+
 TEST(LogCopy, ABackupFinishesAlthoughRetentionRunsAtEveryStep) {
   for (const CopyKind kind : kBackupKinds) {
     CopyMachine machine;

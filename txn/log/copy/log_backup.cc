@@ -111,13 +111,9 @@ class LogBackup {
   Result<PartitionCopy> run() {
     Result<PartitionCopy> copy = build_and_install();
     if (destination_ == nullptr) return copy;
-    if (whole_ != nullptr) {
-      if (!copy.ok()) static_cast<void>(remove_partition_directory(files_, staging_));
-      return copy;
-    }
     // Best effort, because the next open removes the checkpoints and the directory too.
-    if (!copy.ok() && (!has_only_checkpoints_ || destination_->forget(name_).ok()))
-      static_cast<void>(remove_partition_directory(files_, staging_));
+    if (!copy.ok()) static_cast<void>(discard_staging());
+    if (whole_ != nullptr) return copy;
     static_cast<void>(destination_->remove_borrowed_lock_file());
     const Status unlocked = destination_->unlock();
     if (copy.ok()) ONCELOG_TRY(unlocked);
@@ -128,6 +124,16 @@ class LogBackup {
   static std::string staging_path(Io& io, const TopicPartition& name, const std::string& data_dir) {
     const Uuid id = make_uuid(data_dir, io.clock().wall_ms(), io.clock().monotonic_ns());
     return data_dir + '/' + marked_directory_name(name, DirectoryState::kDeleting, hex_of(id));
+  }
+
+  /// While the checkpoints may list the log, the directory must stay to mark it as deleted. Its
+  /// files go first, because rewriting the checkpoints on a full disk needs their space.
+  Status discard_staging() {
+    if (has_only_checkpoints_) {
+      ONCELOG_TRY(empty_partition_directory(files_, staging_));
+      ONCELOG_TRY(destination_->forget(name_));
+    }
+    return remove_partition_directory(files_, staging_);
   }
 
   Result<PartitionCopy> build_and_install() {
