@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "storage/base/endian.h"
@@ -26,13 +27,18 @@ class RecordWalk {
   const Status& status() const { return status_; }
 
   std::int64_t number() {
-    std::array<std::byte, 10> bytes{};
+    constexpr std::int64_t kNumberBytesMax = 10;
     if (!is_valid_) return 0;
-    status_ = file_.read_at(position_, bytes).status();
-    ByteCursor cursor(bytes);
+    if (position_ + kNumberBytesMax > buffer_end_) {
+      buffer_.fill(std::byte{0});
+      status_ = file_.read_at(position_, buffer_).status();
+      buffer_end_ = position_ + std::ssize(buffer_);
+    }
+    const auto unread = static_cast<std::size_t>(buffer_end_ - position_);
+    ByteCursor cursor{std::span(buffer_).last(unread)};
     const std::optional<std::int64_t> value = cursor.varlong();
     is_valid_ = status_.ok() && value.has_value();
-    position_ += static_cast<std::int64_t>(bytes.size() - cursor.left());
+    position_ = buffer_end_ - std::ssize(cursor.rest());
     return value.value_or(0);
   }
 
@@ -50,6 +56,8 @@ class RecordWalk {
   std::int64_t position_;
   bool is_valid_ = true;
   Status status_;
+  std::array<std::byte, 4096> buffer_{};
+  std::int64_t buffer_end_ = 0;  // in the file
 };
 
 struct RecordEnds {
@@ -58,9 +66,8 @@ struct RecordEnds {
   bool is_filled = false;  ///< its fields add up to its length
 };
 
-/// Nothing unless a record starts at `position` whose key and value fit into its length.
-Result<std::optional<RecordEnds>> measure_record(File& file, std::int64_t position) {
-  RecordWalk walk(file, position);
+/// Nothing unless a record follows whose key and value fit into its length.
+Result<std::optional<RecordEnds>> measure_record(RecordWalk& walk) {
   const std::int64_t length = std::clamp<std::int64_t>(walk.number(), 0, INT32_MAX);
   const std::int64_t end = walk.position() + length;
   const bool has_attributes = walk.number() != 0;  // no version of Kafka sets any
@@ -88,7 +95,16 @@ class NextBatchSearch {
         segment_base_(segment.base_offset),
         offset_min_(offset_min) {}
 
-  Result<std::int64_t> from(std::int64_t position) const {
+  Result<std::int64_t> from(const InvalidBatch& invalid) const {
+    if (invalid.kind == InvalidReason::kZeros) return size_;
+    std::int64_t position = invalid.position;
+    // A batch that is out of order may be intact, because earlier base offsets were raised.
+    ONCELOG_TRY_ASSIGN(const Claim claim, read_claim(position));
+    const bool fits_in =
+        claim.base_offset >= invalid.expected_offset || claim.base_offset == offset_min_;
+    if (invalid.kind != InvalidReason::kOffsetOrder || !fits_in) {
+      ONCELOG_TRY_ASSIGN(position, skip_invalid_batch(position));
+    }
     while (position < size_) {
       ONCELOG_TRY_ASSIGN(const std::optional<InvalidReason> fault, fault_at(position));
       if (!fault) return position;
@@ -103,25 +119,39 @@ class NextBatchSearch {
   struct Claim {
     std::int64_t begin = 0;
     std::int64_t end = 0;
+    Offset base_offset = 0;
     bool is_v2 = false;
   };
 
   /// The start of a later batch, which may be invalid too, or the segment's size.
   Result<std::int64_t> skip_invalid_batch(std::int64_t position) const {
     ONCELOG_TRY_ASSIGN(const Claim claim, read_claim(position));
-    ONCELOG_TRY_ASSIGN(const std::int64_t records_end, end_of_records(claim));
-    if (records_end > position) {
-      ONCELOG_TRY_ASSIGN(const bool has_ended, is_boundary(records_end));
-      if (has_ended || records_end == claim.end) return records_end;
+    ONCELOG_TRY_ASSIGN(const RecordEnds last, find_last_record(claim));
+    ONCELOG_TRY_ASSIGN(const std::int64_t end, find_likely_end(claim, last));
+    // The log's batches lie before that end if a length was raised or bytes are missing. They then
+    // lead up to it, whereas the rest of a record follows a batch in a value.
+    ONCELOG_TRY_ASSIGN(const ProbeResult found, probe(position, end - position, end));
+    const std::optional<std::int64_t> first = first_of(found);
+    if (!first) return end;
+    const bool may_have_zero_fill = end == size_ && end != claim.end;
+    const bool reaches_end =
+        found.outcome == ProbeOutcome::kFound && (found.chain_end == end || may_have_zero_fill);
+    if (reaches_end && found.chain_end != last.value) return *first;
+    ONCELOG_TRY_ASSIGN(const bool ends_at_first, has_valid_crc(position, *first));
+    return ends_at_first ? *first : end;
+  }
+
+  /// Where a batch follows the records or the claimed length, or else the next valid batch.
+  Result<std::int64_t> find_likely_end(const Claim& claim, const RecordEnds& last) const {
+    for (const std::int64_t end : {last.record, claim.end}) {
+      if (end <= claim.begin) continue;
+      ONCELOG_TRY_ASSIGN(const bool ends_there, is_boundary(end));
+      if (ends_there) return end;
     }
-    // The records are compressed, or one of their lengths is corrupt. The last one may then seem to
-    // reach into the next batch, so search its last bytes too; no batch fits into them.
-    const std::int64_t passed = std::max(position, records_end - std::int64_t{kBatchHeaderBytes});
-    if (claim.end > records_end) {
-      ONCELOG_TRY_ASSIGN(const bool may_end_there, is_boundary(claim.end));
-      if (may_end_there) return claimed_end_unless_refuted(claim, passed);
-    }
-    return find_valid_crc_after(passed);
+    // A corrupt record may seem to reach into the next batch, so search its last bytes too.
+    // No batch fits into them.
+    const std::int64_t passed = last.is_filled ? last.record : last.value;
+    return find_valid_crc_after(std::max(claim.begin, passed - std::int64_t{kBatchHeaderBytes}));
   }
 
   /// Nothing if a valid batch starts at `position`, or the segment ends there.
@@ -148,33 +178,23 @@ class NextBatchSearch {
     const auto length = load_be<std::int32_t>(head, batch_field::kBatchLength.offset);
     return Claim{position,
                  length > 0 ? position + std::int64_t{kBatchLogOverheadBytes} + length : 0,
+                 load_be<std::int64_t>(head, batch_field::kBaseOffset.offset),
                  load_be<std::int8_t>(head, batch_field::kMagic.offset) == 2};
   }
 
-  /// How far the batch's uncompressed records reach, or its start if it has none. Other bytes are
-  /// very unlikely to add up to a record, so this needs no valid header.
-  Result<std::int64_t> end_of_records(const Claim& claim) const {
-    std::int64_t end = claim.begin;
-    for (std::int64_t next = claim.begin + std::int64_t{kBatchHeaderBytes}; next < size_;) {
-      ONCELOG_TRY_ASSIGN(const std::optional<RecordEnds> record, measure_record(file_, next));
+  /// The last of the records that follow the header, or zeros if there is none, as in a compressed
+  /// batch. A record whose fields add up needs no valid header.
+  Result<RecordEnds> find_last_record(const Claim& claim) const {
+    RecordWalk walk(file_, claim.begin + std::int64_t{kBatchHeaderBytes});
+    RecordEnds last;
+    while (walk.position() < size_) {
+      ONCELOG_TRY_ASSIGN(const std::optional<RecordEnds> record, measure_record(walk));
       if (!record) break;
       // After a torn write, the record's headers are missing, but its value is still its own.
-      if (!record->is_filled)
-        return claim.is_v2 && record->record <= claim.end ? record->value : end;
-      next = end = record->record;
+      if (!record->is_filled) return claim.is_v2 && record->record <= claim.end ? *record : last;
+      last = *record;
     }
-    return end;
-  }
-
-  /// A raised length can end at a later batch. Then the skipped batches end there too, whereas the
-  /// rest of a record follows a batch in a value. Searches after the position `passed`.
-  Result<std::int64_t> claimed_end_unless_refuted(const Claim& claim, std::int64_t passed) const {
-    ONCELOG_TRY_ASSIGN(const ProbeResult found, probe(passed, claim.end - passed, claim.end));
-    const std::optional<std::int64_t> first = first_of(found);
-    if (!first) return claim.end;
-    if (found.chain_end == claim.end) return *first;
-    ONCELOG_TRY_ASSIGN(const bool ends_at_first, has_valid_crc(claim.begin, *first));
-    return ends_at_first ? *first : claim.end;
+    return last;
   }
 
   /// Whether the batch at `begin` has a valid CRC if it ends at `end`, whatever its length field.
@@ -218,8 +238,9 @@ class NextBatchSearch {
 
 }  // namespace
 
-Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBatch& invalid) {
-  return NextBatchSearch(segment, invalid.expected_offset).from(invalid.position);
+Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBatch& invalid,
+                                     Offset offset_min) {
+  return NextBatchSearch(segment, offset_min).from(invalid);
 }
 
 }  // namespace oncelog

@@ -10,9 +10,10 @@
 
 namespace oncelog {
 
-/// The position of the first valid batch from `invalid` on whose base offset is at least its
-/// `expected_offset`, or the segment's size. A record's value can contain a whole batch. Such a
-/// batch is skipped unless corruption hides that it is part of a record. Errors: I/O errors.
-Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBatch& invalid);
+/// The position of the first valid batch from `invalid` on whose base offset is at least
+/// `offset_min`, or the segment's size. A record's value can contain a whole batch. Such a batch is
+/// skipped unless corruption hides that it is part of a record. Errors: I/O errors.
+Result<std::int64_t> find_next_batch(const OpenSegment& segment, const InvalidBatch& invalid,
+                                     Offset offset_min);
 
 }  // namespace oncelog

@@ -142,7 +142,10 @@ Result<std::optional<SegmentBatch>> SegmentFileScanner::next() {
     return std::optional<SegmentBatch>();
   }
   state.end_without_gap = expected + batch->header.last_offset_delta + 1;
-  if (!state.has_skipped) state.offset_min += Offset{batch->header.last_offset_delta} + 1;
+  if (!state.has_skipped) {  // with `headers_only`, either field may be corrupt
+    state.offset_min +=
+        std::min(Offset{batch->header.last_offset_delta} + 1, Offset{batch->header.record_count});
+  }
   if (batch->header.base_offset >= state.selection_end.value_or(kUnlimited))
     ++state.batches_past_selection;
   return std::optional(SegmentBatch{batch->position, batch->header, batch->bytes});
@@ -157,14 +160,13 @@ std::optional<InvalidBytes> SegmentFileScanner::invalid() const {
 
 Result<std::int64_t> SegmentFileScanner::skip_invalid() {
   State& state = *state_;
-  std::optional<InvalidBatch> invalid_batch = state.invalid_batch();
+  const std::optional<InvalidBatch> invalid_batch = state.invalid_batch();
   if (!invalid_batch) return state.scanner->position();
   state.has_skipped = true;
-  invalid_batch->expected_offset = state.offset_min;
   ScanOptions& options = state.options;
   options.end = state.scanner->end();
   const OpenSegment segment{options.segment_base, state.file, options.end};
-  ONCELOG_TRY_ASSIGN(options.begin, find_next_batch(segment, *invalid_batch));
+  ONCELOG_TRY_ASSIGN(options.begin, find_next_batch(segment, *invalid_batch, state.offset_min));
   options.expected_offset = -1;
   options.chunk_bytes = 64 << 10;  // the next invalid batch may be near
   state.restart();

@@ -14,6 +14,7 @@
 
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
+#include "tests/support/stored_batches.h"
 #include "tests/txn/offline/reader_support.h"
 
 namespace oncelog::testing {
@@ -53,16 +54,18 @@ std::string with_wrong_magic(std::string batch) {
 }
 
 struct ScanPastCorruption {
-  explicit ScanPastCorruption(const std::string& bytes) {
+  explicit ScanPastCorruption(const std::string& bytes, const BatchScanOptions& options = {}) {
     SimIo io(std::make_shared<SimDisk>());
     PartitionFile file;
     file.path = "/d/t-0/00000000000000000000.log";
     file.base_offset = 0;
     EXPECT_OK(io.disk().write_file(file.path, std::as_bytes(std::span(bytes))));
     io.on_operation([this](const SimOperation& operation) {
-      if (operation.kind == SimOperationKind::kRead) bytes_read += operation.bytes;
+      if (operation.kind != SimOperationKind::kRead) return;
+      ++reads;
+      bytes_read += operation.bytes;
     });
-    BatchScanner scanner = BatchScanner::open(io.files(), file).value();
+    BatchScanner scanner = BatchScanner::open(io.files(), file, options).value();
     for (;;) {
       if (const auto batch = scanner.next().value()) {
         offsets.push_back(batch->header.base_offset);
@@ -73,6 +76,7 @@ struct ScanPastCorruption {
   }
 
   Offsets offsets;
+  std::int64_t reads = 0;
   std::int64_t bytes_read = 0;
 };
 
@@ -203,7 +207,57 @@ TEST(NextBatch, IsFoundIfACorruptRecordSeemsToReachIntoIt) {
       (Offsets{1, 3}));
 }
 
+TEST(NextBatch, IsFoundWithinABatchThatLacksBytes) {
+  for (const std::size_t value_bytes : {300U, 5000U, 100'000U}) {
+    std::string bytes = stored_batch(0, std::string(value_bytes, 'v')).substr(0, 200);
+    Offsets later;
+    for (Offset offset = 1; offset <= 100; ++offset) {
+      bytes += stored_batch(offset);
+      later.push_back(offset);
+    }
+    EXPECT_EQ(valid_offsets_in(bytes), later) << value_bytes;
+    EXPECT_EQ(valid_offsets_in(bytes + std::string(200'000, '\0')), later) << value_bytes;
+  }
+}
+
+// A byte with the value 12 and the zeros of the next offset add up to a record.
+TEST(NextBatch, FollowsAnInvalidMessageWithMagic1) {
+  std::string bytes;
+  for (Offset offset = 0; offset < 3; ++offset) {
+    const std::vector<std::byte> message = stored_legacy_batch(offset, 28);
+    bytes.append(reinterpret_cast<const char*>(message.data()), message.size());
+  }
+  bytes.at(kBatchHeaderBytes) = 12;  // the last byte of the first message
+
+  EXPECT_EQ(valid_offsets_in(bytes), (Offsets{1, 2}));
+}
+
+TEST(NextBatch, IsFoundAfterARaisedLastOffsetDeltaInAScanOfHeaders) {
+  std::string raised = stored_batch(1);
+  raised.at(batch_field::kLastOffsetDelta.offset + 1) = 1;
+
+  EXPECT_EQ(ScanPastCorruption(stored_batch(0) + raised + stored_batch(2) + stored_batch(3),
+                               {.headers_only = true})
+                .offsets,
+            (Offsets{0, 1, 2, 3}));
+}
+
+TEST(NextBatch, TheRecordsOfAnInvalidBatchShareTheirReads) {
+  RecordBatchBuilder builder;
+  for (int i = 0; i < 10'000; ++i)
+    builder.add({.value = "v"});
+
+  const ScanPastCorruption scan(with_wrong_crc(finished_batch(std::move(builder))) +
+                                stored_batch(10'000));
+
+  EXPECT_EQ(scan.offsets, Offsets{10'000});
+  EXPECT_LT(scan.reads, 100);
+}
+
 TEST(NextBatch, IsNotOneWhoseBaseOffsetWasLowered) {
+  EXPECT_EQ(valid_offsets_in(stored_batch(0) + stored_batch(100) + stored_batch(200) +
+                             stored_batch(44) + stored_batch(400)),
+            (Offsets{0, 100, 200, 400}));
   EXPECT_EQ(valid_offsets_in(stored_batch(0) + stored_batch(1) + stored_batch(1) + stored_batch(3)),
             (Offsets{0, 1, 3}));
 }
