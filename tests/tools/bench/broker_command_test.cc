@@ -115,7 +115,11 @@ TEST_F(BenchOnBroker, ExplainsWhyAGivenTopicDoesNotFit) {
   ASSERT_EQ(measure("--topic orders").exit_code, 0);
 
   expect_trouble(measure("--topic orders --partitions 8"), "has only 1 partition");
-  expect_trouble(measure("--topic orders --records 2 --record-bytes 1000000"), "MESSAGE_TOO_LARGE");
+  // A short run can end before it has built its first batch. The error ends this one at once.
+  expect_trouble(run_program(text("bench broker --port {} --seconds 60 --warm-up 0 --topic orders "
+                                  "--records 2 --record-bytes 1000000",
+                                  port_)),
+                 "MESSAGE_TOO_LARGE");
 }
 
 TEST(BenchVersions, AreTheCommonOnesClosestToThePreferred) {
@@ -135,10 +139,10 @@ TEST(BenchVersions, AreTheCommonOnesClosestToThePreferred) {
 class BenchEndToEndBrokerTopic : public BenchOnBroker {};
 
 TEST_F(BenchEndToEndBrokerTopic, MustExistAndBeEmptyAndIsKept) {
-  const auto run = [this](const char* arguments) {
+  const auto run = [this](const char* arguments, std::int64_t ms = 20) {
     return run_program(
-        text("bench e2e --broker 127.0.0.1:{} --topic scratch --seconds 0.02 --warm-up 0 {}", port_,
-             arguments));
+        text("bench e2e --broker 127.0.0.1:{} --topic scratch --seconds {:g} --warm-up 0 {}", port_,
+             static_cast<double>(ms) / 1000, arguments));
   };
   expect_trouble(run(""), "topic scratch does not exist");
   broker::Client client = broker::Client::connect("127.0.0.1", port_).value();
@@ -146,9 +150,14 @@ TEST_F(BenchEndToEndBrokerTopic, MustExistAndBeEmptyAndIsKept) {
   expect_trouble(run("--partitions 2"), "has only 1 partition");
   expect_trouble(run("--topic-config retention.ms=1"), "cannot change");
 
-  const ProgramRun first = run("--isolation committed");
+  ASSERT_TRUE(test::with_growing_window(20, [&](std::int64_t ms) {
+    const ProgramRun first = run("--isolation committed", ms);
+    EXPECT_EQ(first.exit_code, 0) << first.errors;
+    return HasFailure() ||
+           bench::BrokerTopic{"scratch"}.list_ranges(client, 1, test::kHangMs).value().at(0).end >
+               0;
+  }));
 
-  EXPECT_EQ(first.exit_code, 0) << first.errors;
   expect_trouble(run(""), "must be empty");
   EXPECT_EQ(partitions(), std::set<std::string>{"scratch-0"});
 }
