@@ -25,8 +25,8 @@
 //     or LSO                    only for inspection                   deleted batches
 //   has a higher first offset   it is the first remaining batch of    a compacted log has rebuilt
 //     or LSO, where the         that transaction or, for the LSO, of  the transaction without its
-//     rebuilt one is below the  any; or the LSO is marker + 1         deleted segments
-//     first segment
+//     rebuilt one is below the  any; or the LSO is marker + 1; for    deleted segments
+//     first segment             inspection, also if it is removed
 //   differs from a rebuilt      the file is confirmed                 replay began at a snapshot
 //     entry whose first offset                                        with an open transaction,
 //     or LSO is below the                                             whose first segment has
@@ -455,16 +455,20 @@ Result<bool> IndexRecovery::was_removed(Offset offset) const {
 /// offsets must be one that no batch contains; the table at the top of this file has the cases.
 Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const AbortedTxn& replayed,
                                            const SegmentPass& pass) const {
+  const auto began_in_deleted_segment = [this](Offset derived) {
+    return !skipped_batches_ && derived < plan_.segments.front().open.base_offset;
+  };
   const auto agree = [&](Offset stored, Offset derived) -> Result<bool> {
     if (stored == derived) return true;
+    // The stored offset may have been that of the first remaining batch when it was written.
+    if (mode_ == AnalysisMode::kInspect && began_in_deleted_segment(derived) && derived < stored &&
+        stored < entry.last_offset)
+      return was_removed(stored);
     if (stored > derived) return was_removed(derived);
     ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(stored));
     return !covered;
   };
   if (entry.producer_id != replayed.producer_id) return false;
-  const auto began_in_deleted_segment = [this](Offset derived) {
-    return !skipped_batches_ && derived < plan_.segments.front().open.base_offset;
-  };
   const auto found = pass.aborted_records.find(entry.last_offset);
   const Offset first = found == pass.aborted_records.end() ? kNoOffset : found->second;
   if (first != kNoOffset && entry.first_offset > std::max(first, replayed.first_offset))

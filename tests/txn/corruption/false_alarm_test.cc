@@ -359,5 +359,57 @@ TEST_F(AbortOfDeletedRecords, MustNotHaveAnIndexEntryThatBeginsAfterAServedRecor
   EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
 }
 
+/// Two transactions begin in a deleted segment, as the snapshot says, and continue at offsets 2 and
+/// 3. The first is aborted at 5. Its index entry was rebuilt without that segment.
+class AbortAcrossDeletedSegment : public AbortOfDeletedRecords {
+ protected:
+  void abort_and_delete_below(Offset log_start, const AbortedTxn& entry) {
+    create();
+    for (const Sequence sequence : {0, 1}) {
+      for (const ProducerId id : {7, 8}) {
+        must_append(*log_, make_keyed({{"key", "v"}}, {.producer_id = id,
+                                                       .epoch = 0,
+                                                       .sequence = sequence,
+                                                       .transactional = true}));
+      }
+      if (sequence == 0) {
+        ASSERT_OK(log_->roll());
+      }
+    }
+    put(*log_, "a", "v");
+    abort_transaction();
+    ASSERT_OK(log_->roll());
+    ASSERT_OK(log_->delete_records(log_start));
+    ASSERT_EQ(log_->apply_retention().value(), 1U);
+    stop();
+    remove(directory_ + "/oncelog.sidecar");
+    TxnIndex rebuilt(2);
+    rebuilt.append(entry);
+    ASSERT_OK(machine_.disk().write_file(path(2, FileKind::kTxnIndex), rebuilt.encode()));
+  }
+};
+
+TEST_F(AbortAcrossDeletedSegment, MayBeginAtRecordsThatWereDeletedLater) {
+  abort_and_delete_below(
+      4, {.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3});
+
+  EXPECT_EQ(errors_of_verify(), "");
+  EXPECT_FALSE(repair_partitions(machine_.io().files(), directory_).value().has_errors());
+}
+
+TEST_F(AbortAcrossDeletedSegment, MustNotBeginAtAServedRecordOfAnotherProducer) {
+  abort_and_delete_below(
+      4, {.producer_id = 7, .first_offset = 4, .last_offset = 5, .last_stable_offset = 3});
+
+  EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
+}
+
+TEST_F(AbortAcrossDeletedSegment, MustNotHaveALastStableOffsetPastTheLogEnd) {
+  abort_and_delete_below(
+      4, {.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 99});
+
+  EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace oncelog::testing
