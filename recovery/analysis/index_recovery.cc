@@ -26,7 +26,8 @@
 //   has a higher first offset   it is the first remaining batch of    a compacted log has rebuilt
 //     or LSO, where the         that transaction or, for the LSO, of  the transaction without its
 //     rebuilt one is below the  any; or the LSO is marker + 1; for    deleted segments
-//     first segment             inspection, also if it is removed
+//     first segment             inspection, also if it is below the
+//                               log start offset
 //   differs from a rebuilt      the file is confirmed                 replay began at a snapshot
 //     entry whose first offset                                        with an open transaction,
 //     or LSO is below the                                             whose first segment has
@@ -458,12 +459,14 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
   const auto began_in_deleted_segment = [this](Offset derived) {
     return !skipped_batches_ && derived < plan_.segments.front().open.base_offset;
   };
+  const Offset log_start =
+      std::max(plan_.segments.front().open.base_offset, plan_.checkpointed.log_start.value_or(0));
   const auto agree = [&](Offset stored, Offset derived) -> Result<bool> {
     if (stored == derived) return true;
     // The stored offset may have been that of the first remaining batch when it was written.
     if (mode_ == AnalysisMode::kInspect && began_in_deleted_segment(derived) && derived < stored &&
-        stored < entry.last_offset)
-      return was_removed(stored);
+        stored < log_start)
+      return true;
     if (stored > derived) return was_removed(derived);
     ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(stored));
     return !covered;

@@ -363,7 +363,8 @@ TEST_F(AbortOfDeletedRecords, MustNotHaveAnIndexEntryThatBeginsAfterAServedRecor
 /// 3. The first is aborted at 5. Its index entry was rebuilt without that segment.
 class AbortAcrossDeletedSegment : public AbortOfDeletedRecords {
  protected:
-  void abort_and_delete_below(Offset log_start, const AbortedTxn& entry) {
+  /// Also deletes the offsets below 4. With `rolls_at_4`, their second segment goes too.
+  void abort_and_delete(const AbortedTxn& entry, bool rolls_at_4 = false) {
     create();
     for (const Sequence sequence : {0, 1}) {
       for (const ProducerId id : {7, 8}) {
@@ -372,41 +373,49 @@ class AbortAcrossDeletedSegment : public AbortOfDeletedRecords {
                                                        .sequence = sequence,
                                                        .transactional = true}));
       }
-      if (sequence == 0) {
+      if (sequence == 0 || rolls_at_4) {
         ASSERT_OK(log_->roll());
       }
     }
     put(*log_, "a", "v");
     abort_transaction();
     ASSERT_OK(log_->roll());
-    ASSERT_OK(log_->delete_records(log_start));
-    ASSERT_EQ(log_->apply_retention().value(), 1U);
+    ASSERT_OK(log_->delete_records(4));
+    ASSERT_EQ(log_->apply_retention().value(), rolls_at_4 ? 2U : 1U);
     stop();
     remove(directory_ + "/oncelog.sidecar");
-    TxnIndex rebuilt(2);
+    const Offset base = rolls_at_4 ? 4 : 2;
+    TxnIndex rebuilt(base);
     rebuilt.append(entry);
-    ASSERT_OK(machine_.disk().write_file(path(2, FileKind::kTxnIndex), rebuilt.encode()));
+    ASSERT_OK(machine_.disk().write_file(path(base, FileKind::kTxnIndex), rebuilt.encode()));
   }
 };
 
 TEST_F(AbortAcrossDeletedSegment, MayBeginAtRecordsThatWereDeletedLater) {
-  abort_and_delete_below(
-      4, {.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3});
+  abort_and_delete(
+      {.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3});
 
   EXPECT_EQ(errors_of_verify(), "");
   EXPECT_FALSE(repair_partitions(machine_.io().files(), directory_).value().has_errors());
 }
 
+TEST_F(AbortAcrossDeletedSegment, MayBeginInASegmentThatWasDeletedLater) {
+  abort_and_delete({.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3},
+                   true);
+
+  EXPECT_EQ(errors_of_verify(), "");
+}
+
 TEST_F(AbortAcrossDeletedSegment, MustNotBeginAtAServedRecordOfAnotherProducer) {
-  abort_and_delete_below(
-      4, {.producer_id = 7, .first_offset = 4, .last_offset = 5, .last_stable_offset = 3});
+  abort_and_delete(
+      {.producer_id = 7, .first_offset = 4, .last_offset = 5, .last_stable_offset = 3});
 
   EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
 }
 
 TEST_F(AbortAcrossDeletedSegment, MustNotHaveALastStableOffsetPastTheLogEnd) {
-  abort_and_delete_below(
-      4, {.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 99});
+  abort_and_delete(
+      {.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 99});
 
   EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
 }
