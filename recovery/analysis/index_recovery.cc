@@ -459,8 +459,9 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
   const auto began_in_deleted_segment = [this](Offset derived) {
     return !skipped_batches_ && derived < plan_.segments.front().open.base_offset;
   };
+  // A tiered log starts below its first local segment.
   const Offset log_start =
-      std::max(plan_.segments.front().open.base_offset, plan_.checkpointed.log_start.value_or(0));
+      plan_.checkpointed.log_start.value_or(plan_.segments.front().open.base_offset);
   const auto agree = [&](Offset stored, Offset derived) -> Result<bool> {
     if (stored == derived) return true;
     // The stored offset may have been that of the first remaining batch when it was written.

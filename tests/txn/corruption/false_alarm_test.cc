@@ -406,6 +406,17 @@ TEST_F(AbortAcrossDeletedSegment, MayBeginInASegmentThatWasDeletedLater) {
   EXPECT_EQ(errors_of_verify(), "");
 }
 
+TEST_F(AbortAcrossDeletedSegment, MustNotBeginAfterRecordsThatARemoteTierServes) {
+  abort_and_delete({.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3},
+                   true);
+
+  const std::string_view starts_at_0 = "0\n1\nt 0 0\n";
+  ASSERT_OK(machine_.disk().write_file("/a/log-start-offset-checkpoint",
+                                       std::as_bytes(std::span(starts_at_0))));
+
+  EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
+}
+
 TEST_F(AbortAcrossDeletedSegment, MustNotBeginAtAServedRecordOfAnotherProducer) {
   abort_and_delete(
       {.producer_id = 7, .first_offset = 4, .last_offset = 5, .last_stable_offset = 3});
