@@ -406,6 +406,16 @@ TEST_F(AbortAcrossDeletedSegment, MayBeginInASegmentThatWasDeletedLater) {
   EXPECT_EQ(errors_of_verify(), "");
 }
 
+TEST_F(AbortAcrossDeletedSegment, IsRestoredFromTheSnapshotByARepair) {
+  abort_and_delete({.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3},
+                   true);
+
+  ASSERT_OK(repair_partitions(machine_.io().files(), directory_));
+
+  const auto bytes = machine_.disk().read_file(path(4, FileKind::kTxnIndex)).value();
+  EXPECT_EQ(TxnIndex::decode(bytes, 4).value()->entry(0).first_offset, 0);
+}
+
 TEST_F(AbortAcrossDeletedSegment, MustNotBeginAfterRecordsThatARemoteTierServes) {
   abort_and_delete({.producer_id = 7, .first_offset = 2, .last_offset = 5, .last_stable_offset = 3},
                    true);
