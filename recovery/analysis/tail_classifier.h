@@ -47,8 +47,11 @@ class TailClassifier {
 
  private:
   bool loss_is_known(std::size_t i, Offset next_offset) const;
+  Result<bool> is_below_floor(File& log, const InvalidBatch& invalid,
+                              std::optional<Offset> end_without_gap) const;
   Result<Resume> classify_invalid_batch(std::size_t i, const SegmentScanner& scanner,
-                                        LeaderEpoch epoch_min);
+                                        LeaderEpoch epoch_min,
+                                        std::optional<Offset> end_without_gap);
   Result<Resume> on_damage(std::size_t i, const InvalidBatch& invalid, const TailProbe& probe,
                            char rule);
   void on_short_log(Offset lost_from, char rule);
@@ -61,6 +64,8 @@ class TailClassifier {
   AnalysisMode mode_;
   Offset floor_ = 0;
   std::int64_t window_bytes_ = kUnsyncedUnlimited;
+  // Where the current run's last batch would end if no gap preceded it.
+  std::optional<Offset> end_without_gap_;
   std::optional<Offset> hole_first_;  // first offset of a corrupt range whose end is not yet known
   bool compacted_ = false;            // offsets are missing as compaction leaves them
   std::vector<OpenSegment> opened_;   // the plan's segments, listed on first use
