@@ -14,6 +14,9 @@
 // transaction. A batch without a marker is therefore undecided, and always stays in a transaction.
 // For the same reason, a batch below the log start offset counts until its segment is deleted: the
 // cleaner still sees it, and so does every check of the transaction index.
+//
+// A corrupt or missing segment may hold a batch of any transaction. If the log was never compacted,
+// they all stay open. Otherwise either answer could be wrong, so the rebuild fails.
 #include "recovery/analysis/rebuilt_transactions.h"
 
 #include <unordered_set>
@@ -41,6 +44,11 @@ Result<RemovedHistory> removed_history_of(FileSystem& files, const RebuiltLog& l
       log.options.is_compacted || read_cleaner_checkpoint(files, log.directory).value_or(0) > 0};
 }
 
+bool is_corrupt_or_missing(const Status& status) {
+  return !status.ok() && (status.error().code == ErrorCode::kDamaged ||
+                          status.error().code == ErrorCode::kNotFound);
+}
+
 }  // namespace
 
 Status settle_transactions(FileSystem& files, const RebuiltLog& log, Replay& replay) {
@@ -61,7 +69,11 @@ Status settle_transactions(FileSystem& files, const RebuiltLog& log, Replay& rep
     return txn.first_offset < replay.live_base() &&
            (history.may_be_remote || !(history.may_be_compacted || has_ended));
   });
-  if (log.find_first_batches) ONCELOG_TRY(log.find_first_batches(in_doubt));
+  if (log.find_first_batches) {
+    const Status found = log.find_first_batches(in_doubt);
+    if (!history.may_be_compacted && is_corrupt_or_missing(found)) return {};
+    ONCELOG_TRY(found);
+  }
   for (const OngoingTxn& txn : in_doubt) {
     const Offset first = log.find_first_batches ? txn.first_offset : replay.first_live_batch(txn);
     if (first == kNoOffset || history.may_be_compacted)

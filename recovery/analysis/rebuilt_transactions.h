@@ -37,7 +37,7 @@ struct RebuiltLog {
 };
 
 /// Ends the transactions in `replay` that have ended, and corrects the first offsets of the others.
-/// Errors: I/O errors.
+/// Errors: I/O errors; kDamaged if the decision depends on a corrupt segment.
 Status settle_transactions(FileSystem& files, const RebuiltLog& log, Replay& replay);
 
 }  // namespace oncelog

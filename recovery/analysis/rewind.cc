@@ -118,7 +118,8 @@ class Rewinder {
   Status adopt_snapshots_up_to(Offset offset);
   using Searched = std::unordered_map<ProducerId, OngoingTxn*>;
   Status find_first_batches(std::span<OngoingTxn> txns) const;
-  Result<bool> search_segment(const SidecarSegment& segment, Searched& searched) const;
+  Status search_segment(const SidecarSegment& segment, Searched& searched) const;
+  Error corrupt_kept_batch(Error fault) const;
   Result<ProducerState> finish_producers();
   Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
@@ -242,10 +243,8 @@ Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path, OpenMode::kRead));
   VerifiedReader reader(*file, segment);
   const auto corrupt = [&](const std::string& what, std::int64_t position, Offset offset) {
-    return make_error(ErrorCode::kDamaged, "cannot truncate to offset " + std::to_string(offset_) +
-                                               ", because an earlier batch is corrupt: " + what)
-        .at(path, position)
-        .with_offset(offset);
+    return corrupt_kept_batch(
+        make_error(ErrorCode::kDamaged, what).at(path, position).with_offset(offset));
   };
   bool keeps_unconfirmed = false;  // an offset after a gap, or an epoch that the log does not list
   while (build_->next_offset() < offset_ && reader.position() < segment.size) {
@@ -357,51 +356,57 @@ Status Rewinder::adopt_snapshots_up_to(Offset offset) {
 }
 
 /// The replay has skipped the batches before its checkpoint or snapshot, so they are searched here.
-/// A segment that cannot be read may hold a batch of any transaction that is not found yet.
 Status Rewinder::find_first_batches(std::span<OngoingTxn> txns) const {
   Searched searched;
   for (OngoingTxn& txn : txns) {
     if (txn.first_offset < std::max(exact_from_, replay_->live_base()))
       searched.emplace(txn.producer_id, &txn);
   }
-  for (const SidecarSegment& segment : segments_) {
+  for (const SidecarSegment& whole : segments_) {
+    // Corruption in the batches that are removed must not matter.
+    const SidecarSegment segment = &whole == &segments_.back() ? build_->summary() : whole;
     const auto may_hold = [&](const Searched::value_type& one) {
       return one.second->first_offset <= segment.last_offset;
     };
-    if (segment.base_offset < replay_->live_base() || segment.base_offset >= offset_ ||
-        std::ranges::none_of(searched, may_hold))
+    if (segment.base_offset < replay_->live_base() || std::ranges::none_of(searched, may_hold))
       continue;
-    ONCELOG_TRY_ASSIGN(const bool is_readable, search_segment(segment, searched));
-    if (!is_readable) return {};
+    const Status read = search_segment(segment, searched);
+    if (!read.ok() && read.error().code == ErrorCode::kDamaged)
+      return corrupt_kept_batch(read.error());
+    ONCELOG_TRY(read);
   }
   for (const auto& [id, txn] : searched)
     txn->first_offset = kNoOffset;
   return {};
 }
 
-/// Removes the transactions that it finds from `searched`. False if the segment is missing or
-/// corrupt.
-Result<bool> Rewinder::search_segment(const SidecarSegment& segment, Searched& searched) const {
-  const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
-  if (!file.ok() && file.error().code == ErrorCode::kNotFound) return false;
-  ONCELOG_TRY(file.status());
-  VerifiedReader reader(**file, segment,
+/// Removes the transactions that it finds from `searched`. A corrupt header can hide a batch, and
+/// only the end of the segment shows that. So the search ends early only if each transaction has a
+/// batch at its first offset.
+Status Rewinder::search_segment(const SidecarSegment& segment, Searched& searched) const {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                     files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead));
+  VerifiedReader reader(*file, segment,
                         {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
-  const Offset end = build_->next_offset();
-  for (Offset next_offset = segment.base_offset; next_offset < end && !searched.empty();) {
-    Result<std::optional<ScannedBatch>> next = reader.next();
-    if (reader.fault()) return false;
-    ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
-    if (!batch) break;
+  bool has_moved = false;
+  while (!searched.empty()) {
+    ONCELOG_TRY_ASSIGN(const auto batch, reader.next());
+    if (!batch) return {};
     const BatchHeader& header = batch->header;
-    next_offset = header.next_offset();
-    if (!header.is_transactional() || header.is_control() || next_offset > end) continue;
+    if (!header.is_transactional() || header.is_control()) continue;
     const auto txn = searched.find(header.producer_id);
-    if (txn == searched.end() || next_offset <= txn->second->first_offset) continue;
+    if (txn == searched.end() || header.next_offset() <= txn->second->first_offset) continue;
+    has_moved = has_moved || header.base_offset != txn->second->first_offset;
     txn->second->first_offset = header.base_offset;
     searched.erase(txn);
   }
-  return true;
+  return has_moved ? reader.finish() : Status();
+}
+
+Error Rewinder::corrupt_kept_batch(Error fault) const {
+  fault.message = "cannot truncate to offset " + std::to_string(offset_) +
+                  ", because an earlier batch is corrupt: " + fault.message;
+  return fault;
 }
 
 /// Completes the replayed producers with what the log knew before the truncation.

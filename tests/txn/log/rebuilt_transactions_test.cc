@@ -16,6 +16,9 @@
 namespace oncelog::testing {
 namespace {
 
+constexpr std::size_t kLeaderEpochEnd = 16;
+constexpr std::size_t kProducerIdEnd = 51;
+
 class RebuiltTransactions : public ProducerHistory {
  protected:
   using Firsts = std::vector<Offset>;
@@ -57,6 +60,21 @@ class RebuiltTransactions : public ProducerHistory {
       const std::string path = "/a/t-0/" + file_name(FileKind::kLog, base);
       ASSERT_OK(machine_.disk().write_file(path, before->read_file(path).value()));
     }
+  }
+  /// Flips a bit in a header field of the first segment's first batch.
+  void corrupt_first_batch(std::size_t field_end) {
+    const std::string path = "/a/t-0/" + file_name(FileKind::kLog, 0);
+    std::vector<std::byte> bytes = machine_.disk().read_file(path).value();
+    bytes.at(field_end - 1) ^= std::byte{1};
+    ASSERT_OK(machine_.disk().write_file(path, bytes));
+  }
+  void expect_refused_truncation(Offset offset) {
+    const auto before = machine_.paths_with(".log");
+    const Status truncated = log_->truncate(offset);
+    ASSERT_FALSE(truncated.ok());
+    EXPECT_EQ(truncated.error().code, ErrorCode::kDamaged);
+    EXPECT_TRUE(truncated.error().path.ends_with(file_name(FileKind::kLog, 0)));
+    EXPECT_EQ(machine_.paths_with(".log"), before);
   }
   void put_segments(int count) {
     for (int segment = 0; segment < count; ++segment) {
@@ -318,6 +336,48 @@ TEST_F(RebuiltTransactions, OneThatTheRunningLogHasOpenSurvivesATruncationAndABa
   EXPECT_EQ(open_transactions(), Firsts{0});
   ASSERT_OK(log_->checkpoint_to("/backup"));
   EXPECT_EQ(open_in_copy("/backup"), Firsts{0});
+}
+
+TEST_F(RebuiltTransactions, OneReopensIfACorruptHeaderHidesItsOnlyBatch) {
+  start();
+  put_in_transaction();
+  put();
+  roll();
+  put();
+  abort();
+  roll();
+  corrupt_first_batch(kProducerIdEnd);
+
+  ASSERT_OK(log_->truncate(3));
+
+  EXPECT_EQ(open_transactions(), Firsts{0});
+}
+
+TEST_F(RebuiltTransactions, ACompactedLogRefusesATruncationIfACorruptHeaderHidesTheOnlyBatch) {
+  start_compacted();
+  put_in_transaction();
+  roll();
+  abort();
+  roll();
+  corrupt_first_batch(kProducerIdEnd);
+  expect_refused_truncation(1);
+}
+
+TEST_F(RebuiltTransactions, ACompactedLogRefusesATruncationIfACorruptHeaderHidesTheFirstBatch) {
+  start_compacted();
+  put_in_transaction();
+  put_in_transaction(1);
+  roll();
+  abort();
+  roll();
+  corrupt_first_batch(kProducerIdEnd);
+  expect_refused_truncation(2);
+}
+
+TEST_F(RebuiltTransactions, ACorruptSegmentDoesNotReopenACompactedOne) {
+  leave_stale_snapshot(0);
+  corrupt_first_batch(kLeaderEpochEnd);
+  expect_refused_truncation(5);
 }
 
 // Kafka writes such a snapshot after it has lost its own.
