@@ -44,6 +44,19 @@ std::map<Offset, Error> read_log(const Log& log, ObservedLog& reading) {
   return errors;
 }
 
+/// Fetches check the offsets of a compacted segment once. After that, only a scrub finds one that
+/// moves within a gap (docs/guides/cluster.md#limits-of-repair).
+std::map<Offset, Error> read_confirmed(Node& node, std::size_t log, const Log& handle,
+                                       ObservedLog& reading) {
+  std::map<Offset, Error> errors = read_log(handle, reading);
+  if (!node.known.options[log].cleanup_compact ||
+      !std::ranges::contains(present_faults(node, log), Kind::kBaseOffset, &FileFault::kind) ||
+      !check_shown(node.incarnation(log), reading, node.known.outcomes))
+    return errors;
+  static_cast<void>(node.handle(log).scrub());
+  return read_log(handle, reading);
+}
+
 /// The base offset of the next segment, if the fault's segment is sealed.
 std::optional<Offset> sealed_end(const Node& node, std::size_t log, const FileFault& fault) {
   const std::vector<Offset> bases =
@@ -124,15 +137,8 @@ void check_committed_reads(Node& node, std::size_t log) {
   const Incarnation& model = node.incarnation(log);
   const Outcomes& outcomes = node.known.outcomes;
   ObservedLog reading;
-  std::map<Offset, Error> errors = read_log(node.handle(log), reading);
+  const std::map<Offset, Error> errors = read_confirmed(node, log, node.handle(log), reading);
   const std::vector<FileFault> faults = present_faults(node, log);
-  // Fetches check the offsets of a compacted segment once; after that only a scrub finds one that
-  // moves within a gap (docs/guides/cluster.md#limits-of-repair).
-  if (node.known.options[log].cleanup_compact && check_shown(model, reading, outcomes) &&
-      std::ranges::count(faults, FileFault::Kind::kBaseOffset, &FileFault::kind) > 0) {
-    static_cast<void>(node.handle(log).scrub());
-    errors = read_log(node.handle(log), reading);
-  }
   for (const FileFault& fault : faults) {
     // Any fetch may need a transaction index.
     const Offset end =
@@ -163,7 +169,7 @@ void check_committed_reads(Node& node, std::size_t log) {
 void check_shown_records(Node& node, std::size_t log, const Log& handle) {
   if (log >= node.swarm.logs || node.known.names[log].candidates.size() != 1) return;
   ObservedLog reading;
-  read_log(handle, reading);
+  read_confirmed(node, log, handle, reading);
   accept(node, log, check_shown(node.incarnation(log), reading, node.known.outcomes),
          Invariant::kCorruptionServed);
 }
