@@ -320,10 +320,10 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     options.segment_base = segment.open.base_offset;
     options.expected_offset = pass.build.next_offset();
     SegmentScanner scanner(*segment.open.log, options);
-    ONCELOG_TRY(read_batches(i, scanner, pass));
+    ONCELOG_TRY_ASSIGN(const auto raised, read_batches(i, scanner, pass));
     plan_->report.bytes_scanned += scanner.position() - options.begin;
     segment.bytes_scanned += scanner.position() - options.begin;
-    plan_->log_end = scanner.next_offset();
+    plan_->log_end = pass.build.next_offset();
     segment.summary = pass.build.summary();
     segment.next_offset = pass.build.next_offset();
     ONCELOG_TRY_ASSIGN(const auto overflow,
@@ -339,14 +339,16 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
          scanner.next_offset() >= end_offset_of(*recorded_))) {
       ONCELOG_TRY_ASSIGN(changed, find_changed_header(i));
     }
-    if (changed) {
+    if (changed && !raised) {
       ONCELOG_TRY_ASSIGN(resume, tail_.on_changed_header(i, *changed));
       segment.has_hole = !cuts;
       note_undecided(undecided_at_start);
       break;
     }
     if (scanner.invalid_batch()) sole_writer_.on_invalid_batch(*scanner.invalid_batch());
-    ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
+    ONCELOG_TRY_ASSIGN(resume,
+                       raised ? tail_.on_raised_offset(i, *raised)
+                              : tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
     const bool is_out_of_order =
         scanner.invalid_batch() && scanner.invalid_batch()->kind == InvalidReason::kOffsetOrder;
     note_undecided(is_out_of_order ? undecided_at_start : std::numeric_limits<Offset>::max());
@@ -387,15 +389,22 @@ Result<std::optional<SegmentFault>> Analysis::find_changed_header(std::size_t i)
   return is_in_header ? fault : std::nullopt;
 }
 
-Status Analysis::read_batches(std::size_t i, SegmentScanner& scanner, SegmentPass& pass) {
+/// Stops before a batch whose base offset the next one contradicts, and returns it. A segment's
+/// summary in the sidecar is better evidence, so the batches that it covers are left to that.
+Result<std::optional<RaisedOffset>> Analysis::read_batches(std::size_t i, SegmentScanner& scanner,
+                                                           SegmentPass& pass) {
   for (;;) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-    if (!batch) return {};
+    if (!batch) return std::optional<RaisedOffset>();
+    const Offset expected = pass.build.next_offset();
+    if (batch->header.base_offset > expected && recorded_ == nullptr) {
+      auto raised = find_raised_offset(plan_->segments[i].open, scanner, *batch, expected);
+      if (!raised.ok() || *raised) return raised;
+    }
     ONCELOG_TRY(check_overlap(i, *batch));
     ONCELOG_TRY(producers_.adopt_snapshots_up_to(batch->header.base_offset));
     if (hooks_ != nullptr) ONCELOG_TRY(hooks_->on_batch(plan_->segments[i], *batch));
     ++plan_->report.batches_scanned;
-    const Offset expected = pass.build.next_offset();
     tail_.add(batch->header, expected);
     pass.add(*batch);
     if (recorded_ != nullptr && recorded_->headers_hash == pass.build.summary().headers_hash)

@@ -65,7 +65,8 @@ class Analysis {
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);
   Result<std::optional<SegmentFault>> find_changed_header(std::size_t i);
   void note_undecided(Offset suspect_from);
-  Status read_batches(std::size_t i, SegmentScanner& scanner, SegmentPass& pass);
+  Result<std::optional<RaisedOffset>> read_batches(std::size_t i, SegmentScanner& scanner,
+                                                   SegmentPass& pass);
   Status check_overlap(std::size_t i, const ScannedBatch& batch) const;
   Status finish_segment(std::size_t i, SegmentPass& pass, bool sealed);
   void finish_report();

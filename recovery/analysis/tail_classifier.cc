@@ -2,7 +2,6 @@
 #include "recovery/analysis/tail_classifier.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <string>
 #include <utility>
@@ -12,7 +11,6 @@
 #include "recovery/plan/intact_batch.h"
 #include "recovery/plan/verdict.h"
 #include "storage/base/assert.h"
-#include "storage/base/endian.h"
 
 namespace oncelog {
 namespace {
@@ -48,7 +46,6 @@ Status TailClassifier::set_floor() {
 
 void TailClassifier::add(const BatchHeader& header, Offset expected) {
   close_hole(header.base_offset);
-  end_without_gap_ = expected + header.last_offset_delta + 1;
   if (header.base_offset > expected ||
       (header.magic == 2 && header.record_count <= header.last_offset_delta)) {
     compacted_ = true;
@@ -106,9 +103,7 @@ Result<TailClassifier::Resume> TailClassifier::classify_chain_end(std::size_t i,
   const Offset successor = last ? kNoOffset : plan_.segments[i + 1].open.base_offset;
   evidence.successor_continues = successor == scanner.next_offset();
   const ChainEnd end = chain_end_of(evidence);
-  const std::optional<Offset> end_without_gap = std::exchange(end_without_gap_, std::nullopt);
-  if (end == ChainEnd::kInvalidBatch)
-    return classify_invalid_batch(i, scanner, epoch_min, end_without_gap);
+  if (end == ChainEnd::kInvalidBatch) return classify_invalid_batch(i, scanner, epoch_min);
   if (evidence.zeros_follow) {
     segment.zero_tail_bytes = segment.open.size - scanner.position();
     plan_.report.notes.push_back(
@@ -132,22 +127,9 @@ Result<TailClassifier::Resume> TailClassifier::classify_chain_end(std::size_t i,
   return Resume{};
 }
 
-/// No CRC covers a base offset. A raised one leaves its batch valid, and can move the expected
-/// offset past D. The next batch then shows the fault, because it belongs inside the new gap.
-Result<bool> TailClassifier::is_below_floor(File& log, const InvalidBatch& invalid,
-                                            std::optional<Offset> end_without_gap) const {
-  if (invalid.expected_offset < floor_) return true;
-  if (invalid.kind != InvalidReason::kOffsetOrder || !end_without_gap || *end_without_gap > floor_)
-    return false;
-  std::array<std::byte, sizeof(Offset)> field{};
-  ONCELOG_TRY(log.read_at(invalid.position, field).status());
-  const auto base_offset = load_be<Offset>(field, 0);
-  return base_offset >= *end_without_gap && base_offset < invalid.expected_offset;
-}
-
-Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(
-    std::size_t i, const SegmentScanner& scanner, LeaderEpoch epoch_min,
-    std::optional<Offset> end_without_gap) {
+Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_t i,
+                                                                      const SegmentScanner& scanner,
+                                                                      LeaderEpoch epoch_min) {
   const SegmentPlan& segment = plan_.segments[i];
   InvalidBatch invalid;
   if (scanner.invalid_batch()) {
@@ -165,8 +147,7 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(
   ONCELOG_TRY_ASSIGN(const TailProbe probe, probe_tail(rest, query));
   VerdictEvidence evidence;
   evidence.end = ChainEnd::kInvalidBatch;
-  ONCELOG_TRY_ASSIGN(evidence.below_floor,
-                     is_below_floor(*segment.open.log, invalid, end_without_gap));
+  evidence.below_floor = invalid.expected_offset < floor_;
   evidence.valid_follows = probe.valid;
   evidence.within_window = probe.within_window;
   const VerdictRule& rule = rule_for(evidence);
@@ -206,10 +187,20 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(
 
 Result<TailClassifier::Resume> TailClassifier::on_changed_header(std::size_t i,
                                                                  const SegmentFault& fault) {
-  const VerdictEvidence evidence{ChainEnd::kInvalidBatch, true, false, false};
   const Error& error = fault.error;
-  Result<Resume> resume = on_damage(i, {fault.reason, error.position, error.offset, error.message},
-                                    {}, rule_for(evidence).label);
+  return on_corrupt_header(i, {fault.reason, error.position, error.offset, error.message}, {});
+}
+
+Result<TailClassifier::Resume> TailClassifier::on_raised_offset(std::size_t i,
+                                                                const RaisedOffset& raised) {
+  return on_corrupt_header(i, raised.invalid, {.resume_position = raised.next_position});
+}
+
+Result<TailClassifier::Resume> TailClassifier::on_corrupt_header(std::size_t i,
+                                                                 const InvalidBatch& invalid,
+                                                                 const TailProbe& probe) {
+  const VerdictEvidence evidence{ChainEnd::kInvalidBatch, true, false, false};
+  Result<Resume> resume = on_damage(i, invalid, probe, rule_for(evidence).label);
   if (plan_.truncation) plan_.truncation->looks_valid = true;
   return resume;
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "recovery/analysis/analysis_mode.h"
+#include "recovery/analysis/raised_offset.h"
 #include "recovery/plan/plan.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -40,6 +41,8 @@ class TailClassifier {
   /// Call in its place if the segment differs from its summary at a batch that may look valid. The
   /// rest of the segment counts as corrupt.
   Result<Resume> on_changed_header(std::size_t i, const SegmentFault& fault);
+  /// Call in its place if the scan stopped at such a batch. No crash explains it.
+  Result<Resume> on_raised_offset(std::size_t i, const RaisedOffset& raised);
   /// Call after the scan: finalizes the gaps and the last segment.
   void end_of_scan();
   /// Call last: sets the plan's log start and end.
@@ -47,11 +50,10 @@ class TailClassifier {
 
  private:
   bool loss_is_known(std::size_t i, Offset next_offset) const;
-  Result<bool> is_below_floor(File& log, const InvalidBatch& invalid,
-                              std::optional<Offset> end_without_gap) const;
   Result<Resume> classify_invalid_batch(std::size_t i, const SegmentScanner& scanner,
-                                        LeaderEpoch epoch_min,
-                                        std::optional<Offset> end_without_gap);
+                                        LeaderEpoch epoch_min);
+  Result<Resume> on_corrupt_header(std::size_t i, const InvalidBatch& invalid,
+                                   const TailProbe& probe);
   Result<Resume> on_damage(std::size_t i, const InvalidBatch& invalid, const TailProbe& probe,
                            char rule);
   void on_short_log(Offset lost_from, char rule);
@@ -64,8 +66,6 @@ class TailClassifier {
   AnalysisMode mode_;
   Offset floor_ = 0;
   std::int64_t window_bytes_ = kUnsyncedUnlimited;
-  // Where the current run's last batch would end if no gap preceded it.
-  std::optional<Offset> end_without_gap_;
   std::optional<Offset> hole_first_;  // first offset of a corrupt range whose end is not yet known
   bool compacted_ = false;            // offsets are missing as compaction leaves them
   std::vector<OpenSegment> opened_;   // the plan's segments, listed on first use

@@ -6,6 +6,7 @@ oncelog_add_tests(oncelog_recovery_tests unit
   analysis/index_traps_test.cc
   analysis/mutation_test.cc
   analysis/odd_entries_test.cc
+  analysis/raised_offset_test.cc
   analysis/scaling_test.cc
   analysis/sidecar_states_test.cc
   analysis/traps_test.cc

@@ -305,39 +305,6 @@ TEST(RecoveryTrap, H072ARecoveryPointAheadOfTheDataIsRefusedOrLowered) {
 }
 
 // Kafka leaves such a file when it is deleted and the broker then becomes the leader again.
-TEST(RecoveryTrap, ABaseOffsetRaisedPastTheDurableFloorDoesNotMakeLaterBatchesATornTail) {
-  for (const Offset raised : {4, 5, 6, 259, 1 << 20}) {
-    for (const Offset floor : {4, 5, 6}) {
-      LogImage image;
-      image.add({.records = 3});
-      const Placed moved = image.add();
-      image.add();
-      image.add();
-      store_be<Offset>(image.log(0), static_cast<std::size_t>(moved.position), raised);
-
-      const auto log = recover_on(image, root_at(floor, floor == 6));
-
-      ASSERT_FALSE(log.ok()) << raised << ' ' << floor;
-      EXPECT_EQ(log.error().code, ErrorCode::kDamaged);
-    }
-  }
-}
-
-TEST(RecoveryTrap, AZeroedBaseOffsetAfterAGapIsStillATornTail) {
-  LogImage image;
-  image.add();
-  image.skip_to(9);
-  image.add();
-  const Placed torn = image.add();
-  zero(image.log(0), torn.position, torn.position + 8);
-
-  const auto log = recover_on(image, root_at(10));
-
-  ASSERT_TRUE(log.ok()) << to_string(log.error());
-  EXPECT_EQ(log->report.verdict, Verdict::kTornTail);
-  EXPECT_EQ(log->log_end, 10);
-}
-
 TEST(RecoveryTrap, AnEpochEntryAtTheLogEndDoesNotStandForTheBatchesBelowIt) {
   LogImage image;
   image.add({.leader_epoch = 1});
