@@ -15,8 +15,9 @@
 // For the same reason, a batch below the log start offset counts until its segment is deleted: the
 // cleaner still sees it, and so does every check of the transaction index.
 //
-// A corrupt or missing segment may hold a batch of any transaction. If the log was never compacted,
-// they all stay open. Otherwise either answer could be wrong, so the rebuild fails.
+// A corrupt or missing segment may hold a batch of any transaction, so the transactions stay open.
+// But if the replay has passed a gap in a compacted log, a marker may have been there. Either
+// decision could then be wrong, and the rebuild fails.
 #include "recovery/analysis/rebuilt_transactions.h"
 
 #include <unordered_set>
@@ -71,7 +72,8 @@ Status settle_transactions(FileSystem& files, const RebuiltLog& log, Replay& rep
   });
   if (log.find_first_batches) {
     const Status found = log.find_first_batches(in_doubt);
-    if (!history.may_be_compacted && is_corrupt_or_missing(found)) return {};
+    const bool may_lack_marker = history.may_be_compacted && log.has_gap;
+    if (!may_lack_marker && is_corrupt_or_missing(found)) return {};
     ONCELOG_TRY(found);
   }
   for (const OngoingTxn& txn : in_doubt) {

@@ -26,6 +26,7 @@ struct RebuiltLog {
   Offset first_base = 0;                    ///< of its first segment
   std::optional<Offset> stored_start = {};  ///< its entry in the data directory's checkpoint
   Offset end = 0;
+  bool has_gap = false;  ///< offsets are missing after the state from which the replay began
   /// The transactions that the running log had open at `end` or later.
   std::span<const OngoingTxn> known_open = {};
   /// Whether the running log shows that no marker will come for a transaction that is not in
@@ -37,7 +38,7 @@ struct RebuiltLog {
 };
 
 /// Ends the transactions in `replay` that have ended, and corrects the first offsets of the others.
-/// Errors: I/O errors; kDamaged if the decision depends on a corrupt segment.
+/// Errors: I/O errors; kDamaged or kNotFound if a decision needs a corrupt or missing segment.
 Status settle_transactions(FileSystem& files, const RebuiltLog& log, Replay& replay);
 
 }  // namespace oncelog

@@ -102,7 +102,7 @@ class Rewinder {
   /// Continues `build_` and `replay_` through a segment. False: the result cannot be trusted.
   using Scan = Result<bool> (Rewinder::*)(const SidecarSegment&);
 
-  void begin_replay(TimestampMs now_ms, bool skips_segments);
+  void begin_replay(Offset offset, TimestampMs now_ms, bool skips_segments);
   Result<bool> replay_from_checkpoint();
   Result<bool> replay_from_snapshot(Scan scan);
   Result<bool> scan_headers(const SidecarSegment& segment);
@@ -110,6 +110,7 @@ class Rewinder {
   Result<bool> is_fault_removed(VerifiedReader& reader) const;
   std::optional<LeaderEpoch> listed_epoch(const BatchHeader& header) const;
   bool has_other_epoch(const BatchHeader& header) const;
+  void note_offsets(const BatchHeader& header);
   void note_removed(const BatchHeader& header);
   bool has_marker_of(ProducerId id) const { return removed_markers_.contains(id); }
   bool read_other_removed();
@@ -141,6 +142,8 @@ class Rewinder {
   std::optional<SegmentBuild> build_;  // of the segment being scanned
   std::vector<AbortedTxn> aborted_;    // likewise
   Offset last_scanned_ = kNoOffset;    // the last segment of which all headers were read
+  Offset next_read_ = 0;  // the offset after the last batch that was read, kept or removed
+  bool has_gap_ = false;  // before one of those batches
   std::unordered_set<ProducerId> removed_markers_;  // their producers, by those headers
 };
 
@@ -152,7 +155,9 @@ Result<RewoundLog> Rewinder::run() {
   return finish();
 }
 
-void Rewinder::begin_replay(TimestampMs now_ms, bool skips_segments) {
+void Rewinder::begin_replay(Offset offset, TimestampMs now_ms, bool skips_segments) {
+  next_read_ = offset;
+  has_gap_ = false;
   replay_.emplace(ReplayOptions{options_.producers, now_ms, offset_, skips_segments});
   replay_->set_live_base(segments_.front().base_offset);
   exact_from_ = INT64_MAX;
@@ -166,7 +171,7 @@ Result<bool> Rewinder::replay_from_checkpoint() {
   if (!stored.sidecar) return false;
   const SidecarCheckpoint& at = stored.sidecar->active;
   if (at.segment.base_offset != base || at.offset > offset_) return false;
-  begin_replay(0, true);
+  begin_replay(at.offset, 0, true);
   replay_->adopt(stored.sidecar->producers, at.offset, true);
   exact_from_ = base;
   build_.emplace(at.segment, source_.offset_index.copy_below(at.offset),
@@ -187,7 +192,7 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
     if (snapshot && has_all_producers(std::move(*snapshot), base, source_.state.producers)) break;
   }
   snapshots_ = {std::ranges::lower_bound(all, segments_[first].base_offset), all.end()};
-  begin_replay(options_.now_ms, first > 0);
+  begin_replay(segments_[first].base_offset, options_.now_ms, first > 0);
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
     if (i > first && is_deleted_gap(end_offset_of(segments_[i - 1]), base, source_.state.log_start))
@@ -302,7 +307,13 @@ bool Rewinder::has_other_epoch(const BatchHeader& header) const {
   return epoch != kNoLeaderEpoch && listed_epoch(header).value_or(epoch) != epoch;
 }
 
+void Rewinder::note_offsets(const BatchHeader& header) {
+  has_gap_ = has_gap_ || header.base_offset > next_read_;
+  next_read_ = header.next_offset();
+}
+
 void Rewinder::note_removed(const BatchHeader& header) {
+  note_offsets(header);
   if (header.is_control()) removed_markers_.insert(header.producer_id);
 }
 
@@ -332,6 +343,7 @@ bool Rewinder::read_other_removed() {
 
 Status Rewinder::add(const ScannedBatch& batch) {
   ONCELOG_TRY(adopt_snapshots_up_to(batch.header.base_offset));
+  note_offsets(batch.header);
   build_->add(batch);
   replay_->add(batch, aborted_);
   return {};
@@ -420,16 +432,18 @@ Result<ProducerState> Rewinder::finish_producers() {
     replay_->set_live_base(start);
   const std::vector<OngoingTxn> known_open = open_transactions_of(known);
   const auto keeps_markers = [&](ProducerId id) { return knows_removed && !has_marker_of(id); };
-  const RebuiltLog log{.directory = source_.directory,
-                       .options = options_,
-                       .first_base = first_base,
-                       .stored_start = source_.stored_log_start,
-                       .end = end,
-                       .known_open = known_open,
-                       .is_known_ended = keeps_markers,
-                       .find_first_batches = [this](std::span<OngoingTxn> txns) {
-                         return find_first_batches(txns);
-                       }};
+  const RebuiltLog log{
+      .directory = source_.directory,
+      .options = options_,
+      .first_base = first_base,
+      .stored_start = source_.stored_log_start,
+      .end = end,
+      .has_gap = has_gap_ || (knows_removed && next_read_ < source_.state.active.offset),
+      .known_open = known_open,
+      .is_known_ended = keeps_markers,
+      .find_first_batches = [this](std::span<OngoingTxn> txns) {
+        return find_first_batches(txns);
+      }};
   ONCELOG_TRY(settle_transactions(files_, log, *replay_));
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(known, producers);

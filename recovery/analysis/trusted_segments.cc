@@ -2,6 +2,7 @@
 #include "recovery/analysis/trusted_segments.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <limits>
 #include <optional>
 
@@ -12,16 +13,18 @@
 namespace oncelog {
 namespace {
 
-/// Scans the headers up to `size`, from close before `offset`.
-SegmentScanner scan_headers_near(FileSystem& files, const SegmentPlan& segment, std::int64_t size,
-                                 Offset offset) {
+enum class ScanDepth : std::uint8_t { kHeaders, kCrcs };
+
+/// Scans up to `size`, from close before `offset`.
+SegmentScanner scan_near(FileSystem& files, const SegmentPlan& segment, std::int64_t size,
+                         Offset offset, ScanDepth depth) {
   File& log = *segment.open.log;
   const Offset base = segment.open.base_offset;
   return {log,
           {.begin = find_position(files, {log, base, size, segment.offset_index.get()}, {offset}),
            .end = size,
            .segment_base = base,
-           .headers_only = true,
+           .headers_only = depth == ScanDepth::kHeaders,
            .chunk_bytes = 8 << 10}};
 }
 
@@ -38,7 +41,7 @@ Result<std::optional<SidecarSegment>> summarize_by_tail(FileSystem& files, const
                                                         const SegmentPlan& segment, Offset end) {
   const std::optional<SidecarSegment> none;
   const OpenSegment& open = segment.open;
-  SegmentScanner scanner = scan_headers_near(files, segment, open.size, end);
+  SegmentScanner scanner = scan_near(files, segment, open.size, end, ScanDepth::kHeaders);
   SegmentBuild tail(open.base_offset, {});
   LeaderEpoch last_epoch = kNoLeaderEpoch;
   for (;;) {
@@ -69,8 +72,9 @@ Result<Offset> find_first_batch(FileSystem& files, const RecoveryPlan& plan,
                                 const OngoingTxn& txn) {
   for (const SegmentPlan& segment : std::span(plan.segments).first(plan.segments_kept)) {
     if (segment.next_offset <= txn.first_offset) continue;
+    // Only its CRC shows that a batch has lost the transaction's producer id.
     SegmentScanner scanner =
-        scan_headers_near(files, segment, segment.summary.size, txn.first_offset);
+        scan_near(files, segment, segment.summary.size, txn.first_offset, ScanDepth::kCrcs);
     for (;;) {
       ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
       if (!batch) break;

@@ -68,14 +68,6 @@ class RebuiltTransactions : public ProducerHistory {
     bytes.at(field_end - 1) ^= std::byte{1};
     ASSERT_OK(machine_.disk().write_file(path, bytes));
   }
-  void expect_refused_truncation(Offset offset) {
-    const auto before = machine_.paths_with(".log");
-    const Status truncated = log_->truncate(offset);
-    ASSERT_FALSE(truncated.ok());
-    EXPECT_EQ(truncated.error().code, ErrorCode::kDamaged);
-    EXPECT_TRUE(truncated.error().path.ends_with(file_name(FileKind::kLog, 0)));
-    EXPECT_EQ(machine_.paths_with(".log"), before);
-  }
   void put_segments(int count) {
     for (int segment = 0; segment < count; ++segment) {
       put();
@@ -339,7 +331,7 @@ TEST_F(RebuiltTransactions, OneThatTheRunningLogHasOpenSurvivesATruncationAndABa
 }
 
 TEST_F(RebuiltTransactions, OneReopensIfACorruptHeaderHidesItsOnlyBatch) {
-  start();
+  start_compacted();
   put_in_transaction();
   put();
   roll();
@@ -353,31 +345,48 @@ TEST_F(RebuiltTransactions, OneReopensIfACorruptHeaderHidesItsOnlyBatch) {
   EXPECT_EQ(open_transactions(), Firsts{0});
 }
 
-TEST_F(RebuiltTransactions, ACompactedLogRefusesATruncationIfACorruptHeaderHidesTheOnlyBatch) {
-  start_compacted();
-  put_in_transaction();
-  roll();
-  abort();
-  roll();
-  corrupt_first_batch(kProducerIdEnd);
-  expect_refused_truncation(1);
-}
-
-TEST_F(RebuiltTransactions, ACompactedLogRefusesATruncationIfACorruptHeaderHidesTheFirstBatch) {
+TEST_F(RebuiltTransactions, OneKeepsAFirstBatchThatACorruptHeaderHides) {
   start_compacted();
   put_in_transaction();
   put_in_transaction(1);
   roll();
+  put();
   abort();
   roll();
   corrupt_first_batch(kProducerIdEnd);
-  expect_refused_truncation(2);
+
+  ASSERT_OK(log_->truncate(3));
+
+  EXPECT_EQ(open_transactions(), Firsts{0});
 }
 
-TEST_F(RebuiltTransactions, ACorruptSegmentDoesNotReopenACompactedOne) {
+TEST_F(RebuiltTransactions, OneStaysOpenOfflineIfACorruptHeaderHidesItsOnlyBatch) {
+  start();
+  put_in_transaction();
+  put();
+  roll();
+  put_segments(2);
+  ASSERT_OK(machine_.store().close());
+  remove_files("sidecar");
+  corrupt_first_batch(kProducerIdEnd);
+
+  const auto inspector =
+      PartitionInspector::open(machine_.io().files(), "/a/t-0", {.trusts_sealed_segments = true});
+
+  EXPECT_EQ(open_in(inspector.value().state().value()), Firsts{0});
+}
+
+TEST_F(RebuiltTransactions, ATruncationIsRefusedIfOnlyACorruptSegmentShowsThatOneHasEnded) {
   leave_stale_snapshot(0);
   corrupt_first_batch(kLeaderEpochEnd);
-  expect_refused_truncation(5);
+  const auto segments = machine_.paths_with(".log");
+
+  const Status truncated = log_->truncate(5);
+
+  ASSERT_FALSE(truncated.ok());
+  EXPECT_EQ(truncated.error().code, ErrorCode::kDamaged);
+  EXPECT_TRUE(truncated.error().path.ends_with(file_name(FileKind::kLog, 0)));
+  EXPECT_EQ(machine_.paths_with(".log"), segments);
 }
 
 // Kafka writes such a snapshot after it has lost its own.
