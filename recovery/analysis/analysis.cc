@@ -300,6 +300,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   producers_.enter_segment(i);
   recorded_ = at_checkpoint ? nullptr
                             : recorded_summary(plan_->sidecar, plan_->segments[i].open.base_offset);
+  if (recorded_ != nullptr && recorded_->size == 0) recorded_ = nullptr;  // it covers no batch
   // No state may come from batches that a truncation will remove, so look for those in advance.
   const bool cuts = mode_ == AnalysisMode::kRecover && plan_->options.on_damage == OnDamage::kCut;
   std::optional<SegmentFault> changed;
@@ -398,7 +399,7 @@ Result<std::optional<RaisedOffset>> Analysis::read_batches(std::size_t i, Segmen
     if (!batch) return std::optional<RaisedOffset>();
     const Offset expected = pass.build.next_offset();
     if (batch->header.base_offset > expected && recorded_ == nullptr) {
-      auto raised = find_raised_offset(plan_->segments[i].open, scanner, *batch, expected);
+      auto raised = find_raised_offset(*plan_, i, scanner, *batch, expected);
       if (!raised.ok() || *raised) return raised;
     }
     ONCELOG_TRY(check_overlap(i, *batch));

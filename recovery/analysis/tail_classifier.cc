@@ -193,7 +193,7 @@ Result<TailClassifier::Resume> TailClassifier::on_changed_header(std::size_t i,
 
 Result<TailClassifier::Resume> TailClassifier::on_raised_offset(std::size_t i,
                                                                 const RaisedOffset& raised) {
-  return on_corrupt_header(i, raised.invalid, {.resume_position = raised.next_position});
+  return on_corrupt_header(i, raised.invalid, {.resume_position = raised.resume_position});
 }
 
 Result<TailClassifier::Resume> TailClassifier::on_corrupt_header(std::size_t i,

@@ -41,7 +41,7 @@ class TailClassifier {
   /// Call in its place if the segment differs from its summary at a batch that may look valid. The
   /// rest of the segment counts as corrupt.
   Result<Resume> on_changed_header(std::size_t i, const SegmentFault& fault);
-  /// Call in its place if the scan stopped at such a batch. No crash explains it.
+  /// Call in its place if the scan stopped at a raised base offset, which no crash explains.
   Result<Resume> on_raised_offset(std::size_t i, const RaisedOffset& raised);
   /// Call after the scan: finalizes the gaps and the last segment.
   void end_of_scan();

@@ -60,7 +60,7 @@ struct TruncationPlan {
   std::int64_t position = 0;
   bool keep_bytes = false;  ///< save the removed bytes in oncelog-damaged-*
   std::string why;
-  bool looks_valid = false;  ///< only the sidecar shows that the batch at `position` is corrupt
+  bool looks_valid = false;  ///< the batch at `position` is corrupt although its CRC matches
 };
 
 struct SmallFileFault {

@@ -1,4 +1,4 @@
-// A corrupt base offset is told from an offset gap and from a torn write.
+// A corrupt base offset is distinguished from an offset gap and from a torn write.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -50,6 +50,48 @@ TEST(RaisedBaseOffset, IsCorruptionInTheFirstBatchAfterTheSidecar) {
 
   ASSERT_FALSE(log.ok());
   EXPECT_EQ(log.error().position, moved.position);
+}
+
+TEST(RaisedBaseOffset, IsCorruptionInASegmentThatTheSidecarListsAsEmpty) {
+  LogImage image;
+  image.checkpoint(kWindow);
+  const Placed moved = add_with_raised_offset(image, 259);
+
+  const auto log = recover_on(image, root_at(0));
+
+  ASSERT_FALSE(log.ok());
+  EXPECT_EQ(log.error().position, moved.position);
+}
+
+TEST(RaisedBaseOffset, IsCorruptionAtASectorBoundaryIfNoTornWriteExplainsIt) {
+  for (std::size_t value_bytes = 300; value_bytes < 400; ++value_bytes) {
+    for (const bool clean : {false, true}) {
+      LogImage image;
+      image.add();
+      const Placed moved = image.add({.value_bytes = value_bytes});
+      image.add();
+      store_be<Offset>(image.log(0), static_cast<std::size_t>(moved.position), clean ? 257 : 9);
+
+      EXPECT_FALSE(recover_on(image, root_at(3, clean)).ok()) << moved.end << ' ' << clean;
+    }
+  }
+}
+
+TEST(RaisedBaseOffset, ALoweredOneAfterAGapIsNotServedEither) {
+  LogImage image;
+  image.add();
+  image.skip_to(10);
+  image.add();
+  const Placed lowered = image.add();
+  image.add();
+  store_be<Offset>(image.log(0), static_cast<std::size_t>(lowered.position), 3);
+
+  const auto log = recover_on(image, root_at(13, true), on_damage(OnDamage::kReadOnly));
+
+  ASSERT_TRUE(log.ok()) << to_string(log.error());
+  ASSERT_EQ(log->report.damage.size(), 1U);
+  EXPECT_EQ(log->report.damage[0].first_offset, 1);
+  EXPECT_EQ(log->report.damage[0].last_offset, 11);
 }
 
 TEST(RaisedBaseOffset, IsRemovedByATruncationAtTheCorruption) {
