@@ -39,6 +39,16 @@ RecoveryPlanPtr empty_plan(const std::string& directory, const CheckpointedState
   return plan;
 }
 
+/// The sidecar's summary of a segment, if it covers any batch.
+const SidecarSegment* covering_summary(const SidecarFindings& findings, Offset base_offset) {
+  const SidecarSegment* const recorded = recorded_summary(findings, base_offset);
+  return recorded != nullptr && recorded->size > 0 ? recorded : nullptr;
+}
+
+bool is_out_of_order(const std::optional<InvalidBatch>& invalid) {
+  return invalid && invalid->kind == InvalidReason::kOffsetOrder;
+}
+
 }  // namespace
 
 const AnalysisObserver* observe_analyses(const AnalysisObserver* observer) {
@@ -299,8 +309,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
                  plan_->segments[i].open.base_offset <= plan_->sidecar.sidecar->active.offset);
   producers_.enter_segment(i);
   recorded_ = at_checkpoint ? nullptr
-                            : recorded_summary(plan_->sidecar, plan_->segments[i].open.base_offset);
-  if (recorded_ != nullptr && recorded_->size == 0) recorded_ = nullptr;  // it covers no batch
+                            : covering_summary(plan_->sidecar, plan_->segments[i].open.base_offset);
   // No state may come from batches that a truncation will remove, so look for those in advance.
   const bool cuts = mode_ == AnalysisMode::kRecover && plan_->options.on_damage == OnDamage::kCut;
   std::optional<SegmentFault> changed;
@@ -315,11 +324,10 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   TailClassifier::Resume resume{Next::kResume, pass.build.summary().size};
   while (resume.next == Next::kResume) {
     SegmentPlan& segment = plan_->segments[i];
-    ScanOptions options;
-    options.begin = resume.position;
-    options.end = changed ? changed->error.position : segment.open.size;
-    options.segment_base = segment.open.base_offset;
-    options.expected_offset = pass.build.next_offset();
+    const ScanOptions options{.begin = resume.position,
+                              .end = changed ? changed->error.position : segment.open.size,
+                              .segment_base = segment.open.base_offset,
+                              .expected_offset = pass.build.next_offset()};
     SegmentScanner scanner(*segment.open.log, options);
     ONCELOG_TRY_ASSIGN(const auto raised, read_batches(i, scanner, pass));
     plan_->report.bytes_scanned += scanner.position() - options.begin;
@@ -350,9 +358,8 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     ONCELOG_TRY_ASSIGN(resume,
                        raised ? tail_.on_raised_offset(i, *raised)
                               : tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
-    const bool is_out_of_order =
-        scanner.invalid_batch() && scanner.invalid_batch()->kind == InvalidReason::kOffsetOrder;
-    note_undecided(is_out_of_order ? undecided_at_start : std::numeric_limits<Offset>::max());
+    note_undecided(is_out_of_order(scanner.invalid_batch()) ? undecided_at_start
+                                                            : std::numeric_limits<Offset>::max());
     if (resume.next == Next::kResume) {
       segment.has_hole = true;
       pass.build.index_next();
