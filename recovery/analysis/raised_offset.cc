@@ -41,22 +41,21 @@ Result<std::optional<RaisedOffset>> find_raised_offset(const RecoveryPlan& plan,
   if (scanner.end() - batch.end() < kOffsetFieldBytes) return none;
   ONCELOG_TRY_ASSIGN(const Offset field, next_offset_field(*segment.log, scanner));
   if (field >= batch.header.next_offset()) return none;
-  if (!plan.checkpointed.clean && may_be_torn(field, batch)) return none;
   const Offset end_without_gap = expected + batch.header.last_offset_delta + 1;
+  // A torn write is unlikely to close the gap exactly, and a refusal loses no record.
+  if (!plan.checkpointed.clean && field != end_without_gap && may_be_torn(field, batch))
+    return none;
   SegmentScanner ahead(*segment.log, {.begin = batch.end(),
                                       .end = scanner.end(),
                                       .segment_base = segment.base_offset,
                                       .expected_offset = end_without_gap});
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> next, ahead.next());
   if (!next) return none;
-  // If a gap remains anyway, the first one may be legal, and the next base offset too low.
-  const bool closes_gap = next->header.base_offset == end_without_gap;
   std::string what = "the batch starts at offset " + std::to_string(batch.header.base_offset) +
                      " and the next one at " + std::to_string(next->header.base_offset) +
                      ", so one of these base offsets is corrupt";
-  return std::optional(
-      RaisedOffset{{InvalidReason::kOffsetOrder, batch.position, expected, std::move(what)},
-                   closes_gap ? batch.end() : next->end()});
+  return std::optional(RaisedOffset{
+      {InvalidReason::kOffsetOrder, batch.position, expected, std::move(what)}, next->end()});
 }
 
 }  // namespace oncelog

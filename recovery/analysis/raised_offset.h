@@ -17,7 +17,7 @@ namespace oncelog {
 
 struct RaisedOffset {
   InvalidBatch invalid;              ///< the batch after the gap
-  std::int64_t resume_position = 0;  ///< of the next batch whose base offset is not in doubt
+  std::int64_t resume_position = 0;  ///< after the next batch, which may be the corrupt one
 };
 
 /// `scanner` has just returned `batch` of segment `i`, with a base offset above `expected`. Nothing

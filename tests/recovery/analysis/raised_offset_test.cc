@@ -70,7 +70,7 @@ TEST(RaisedBaseOffset, IsCorruptionAtASectorBoundaryIfNoTornWriteExplainsIt) {
       image.add();
       const Placed moved = image.add({.value_bytes = value_bytes});
       image.add();
-      store_be<Offset>(image.log(0), static_cast<std::size_t>(moved.position), clean ? 257 : 9);
+      store_be<Offset>(image.log(0), static_cast<std::size_t>(moved.position), 257);
 
       EXPECT_FALSE(recover_on(image, root_at(3, clean)).ok()) << moved.end << ' ' << clean;
     }
@@ -84,7 +84,7 @@ TEST(RaisedBaseOffset, ALoweredOneAfterAGapIsNotServedEither) {
   image.add();
   const Placed lowered = image.add();
   image.add();
-  store_be<Offset>(image.log(0), static_cast<std::size_t>(lowered.position), 3);
+  store_be<Offset>(image.log(0), static_cast<std::size_t>(lowered.position), 2);
 
   const auto log = recover_on(image, root_at(13, true), on_damage(OnDamage::kReadOnly));
 
@@ -104,7 +104,7 @@ TEST(RaisedBaseOffset, IsRemovedByATruncationAtTheCorruption) {
   EXPECT_EQ(log->log_end, 3);
 }
 
-TEST(RaisedBaseOffset, CostsAReadOnlyLogOnlyItsBatch) {
+TEST(RaisedBaseOffset, CostsAReadOnlyLogOnlyItsBatchAndTheNext) {
   LogImage image;
   add_with_raised_offset(image, 259);
 
@@ -114,7 +114,7 @@ TEST(RaisedBaseOffset, CostsAReadOnlyLogOnlyItsBatch) {
   EXPECT_EQ(log->log_end, 6);
   ASSERT_EQ(log->report.damage.size(), 1U);
   EXPECT_EQ(log->report.damage[0].first_offset, 3);
-  EXPECT_EQ(log->report.damage[0].last_offset, 3);
+  EXPECT_EQ(log->report.damage[0].last_offset, 4);
 }
 
 TEST(RaisedBaseOffset, IsNotConfusedWithATornWriteAfterAGap) {
