@@ -335,12 +335,11 @@ TEST_F(RebuiltTransactions, OneReopensIfACorruptHeaderHidesItsOnlyBatch) {
   put_in_transaction();
   put();
   roll();
-  put();
   abort();
   roll();
   corrupt_first_batch(kProducerIdEnd);
 
-  ASSERT_OK(log_->truncate(3));
+  ASSERT_OK(log_->truncate(2));
 
   EXPECT_EQ(open_transactions(), Firsts{0});
 }
